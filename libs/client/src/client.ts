@@ -52,13 +52,14 @@ import { processFacts } from './process/process-role.js';
 import { scriptIdOf } from './process/script-id.js';
 import { type ClientNetwork } from './remote/client-network.js';
 import { type ClusterApi, heldCluster, noCluster } from './remote/cluster/cluster.js';
+import { recordAddresses } from './remote/given-addresses.js';
 import { type NetworkOptions, positive, remoteNetwork } from './remote/remote-network.js';
 import { Schedules } from './services/schedules.js';
 import { Services } from './services/services.js';
 import { Topics } from './services/topics.js';
 import { StoreAccess } from './store-access.js';
 import { logConnection, observedHost } from './telemetry/observed-host.js';
-import { addressesOf, inThisProcess, resolveOptions } from './url-options.js';
+import { inThisProcess, resolveOptions } from './url-options.js';
 import { type Watches } from './watch/watches.js';
 
 export interface RetryOptions {
@@ -200,13 +201,14 @@ export function assembleClient(given: ClientOptions, connect: Connect = remoteNe
   const backoff = backoffOf(options.retry ?? {});
   const host = hostOf(options);
   const leaseRemainingMs = (): number => client.leaseRemainingMs();
-  const { store, network } = connect(options, runtime, backoff, host, leaseRemainingMs);
+  const { endpoints, addresses } = recordAddresses(options.endpoints);
+  const { store, network } = connect({ ...options, endpoints }, runtime, backoff, host, leaseRemainingMs);
   const { keyPrefix = '' } = options;
   // With a simulated clock or network, each client stands for a process of its own.
   const isSimulated =
     (simulatedClockOf(options) ?? options.transport) !== undefined || connect !== remoteNetwork;
   const config = isSimulated ? options.config : inThisProcess(options, network.username);
-  const own: Host = { ...host, endpoints: addressesOf(options.endpoints) };
+  const own: Host = { ...host, endpoints: addresses };
   const client = new StoreClient(store, runtime, backoff, keyPrefix, network, own, config, options);
   return client;
 }

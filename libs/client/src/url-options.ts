@@ -6,7 +6,6 @@ import { type ConfigOptions, internal, type InternalConfigOptions } from './conf
 import { currentPreloaded } from './config/model/preloaded.js';
 import { urlOf, whyNoUrl } from './process/process-url.js';
 import { credentialsIn, environment } from './remote/auth/credentials.js';
-import { parseEndpoint } from './remote/connection/endpoint.js';
 import { fromUrl, type NetworkOptions, type RemoteOptions } from './remote/remote-network.js';
 import { thisProcess } from './process/this-process.js';
 
@@ -56,15 +55,6 @@ export function resolveOptions(given: GivenOptions): ResolvedOptions {
     ...scopeOptionOf(given, url),
     config: withPreloaded(configOf(given.config, url), endpoints),
   };
-}
-
-/** The endpoints as `host:port`; undefined unless they are a fixed list. */
-export function addressesOf(endpoints: ResolvedOptions['endpoints']): readonly string[] | undefined {
-  if (isObservable(endpoints)) return undefined;
-  return endpoints.map(parseEndpoint).map(({ host, port }) => {
-    const name = host.toLowerCase();
-    return `${name.includes(':') ? `[${name}]` : name}:${port}`;
-  });
 }
 
 /** Lets a client share its report with the others of this process, and keep the last release that it has run. */

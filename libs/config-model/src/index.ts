@@ -58,6 +58,7 @@ export { chooseGray, type InstanceTraits, matches } from './gray/match.js';
 export {
   type ConfigKey,
   currentKey,
+  devStoreKey,
   grayKey,
   type InstanceId,
   instanceKey,

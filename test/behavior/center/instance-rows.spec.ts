@@ -82,12 +82,11 @@ it('an instance reports a base that it may not read, but not the private base of
   const range = { key: Buffer.from(`${base}/`), range_end: Buffer.from(`${base}0`) };
   await admin.cluster.call('roleRevokePermission', { role: name, ...range });
   expect(await start('incomplete')).toMatchObject({
-    trees: [{ main: 1 }],
-    warnings: ['base-unreadable'],
+    trees: [],
+    warnings: ['release-rejected'],
     report: {
-      state: 'applied',
-      error: expect.stringContaining('base/team are missing, because it cannot be read') as string,
-      extends: [{ app: 'base', namespace: 'team', state: 'pending' }],
+      state: 'rejected',
+      error: expect.stringContaining('its base base/team cannot be read') as string,
     },
   });
 });

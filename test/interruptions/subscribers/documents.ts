@@ -46,10 +46,7 @@ function releasedValues(context: Context, recording: Recording<string>, expected
   const { history } = context;
   const rules = currentValues(context, recording, {
     isDefault: (value) => value === unreleased,
-    // A base that cannot be read does not block the start.
-    matches: (value, state) =>
-      value === expected(state) ||
-      (context.hasHad('deny') && value === `${releaseOf(state, 'main')} over ${show(undefined)}`),
+    matches: (value, state) => value === expected(state),
   });
   return {
     ...rules,

@@ -82,13 +82,19 @@ export function plainValue(context: Context): Subscriber {
     ...(isStrict && { codec: strict }),
   });
   const rules = currentValues(context, new Recording(value$), {
-    isDefault: (value) => value === 'default',
     matches: (value, state) => {
       const text = rowOf(state, key)?.text ?? 'default';
       return (isStrict && text.startsWith(invalid)) || value === text;
     },
   });
-  return { ...rules, options: { key, isStrict }, result: () => (isStrict ? undefined : rules.result()) };
+  const isUndecodable = (): boolean =>
+    isStrict && rowOf(context.history.last, key)?.text.startsWith(invalid) === true;
+  return {
+    ...rules,
+    options: { key, isStrict },
+    lag: () => (isUndecodable() ? undefined : rules.lag()),
+    result: () => (isStrict ? undefined : rules.result()),
+  };
 }
 
 /** A config class of plain keys. */

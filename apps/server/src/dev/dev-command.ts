@@ -1,7 +1,7 @@
 import { stat } from 'node:fs/promises';
 import { createClient } from '@conclave/client';
 import { grpcTransportOver } from '@conclave/client/internal';
-import { checkedName, ConfigModelError } from '@conclave/config-model';
+import { checkedName, ConfigModelError, devStoreKey } from '@conclave/config-model';
 import { nodeRuntime } from '@conclave/grpc';
 import { type EmbeddedMember, ListenError, startEmbedded } from '../embed.js';
 import { FolderService } from './folder-service.js';
@@ -62,6 +62,8 @@ export async function runDev(options: DevOptions): Promise<void> {
     print('ended');
   });
   await service.look(true);
+  // An earlier mark would give running clients their defaults until the files are released.
+  await client.kv.put(devStoreKey, '');
   print('ready      every save is a release; press Ctrl-C to stop');
   watch.start();
   void member.failed.then((cause) => {

@@ -14,7 +14,7 @@ export type ConfigWarningCode =
   | 'validator-exited'
   /** A release was not applied; the last valid one stays in use. */
   | 'release-rejected'
-  /** The store has no release of a namespace for which this process or its cache has one. */
+  /** The store has lost a release, which this process keeps. */
   | 'release-missing'
   /** Plain keys cannot be read, so their values are missing or out of date. */
   | 'keys-unreadable'
@@ -26,7 +26,7 @@ export type ConfigWarningCode =
   | 'report-failed'
   /** Many clients with one instance ID are open in this process, which indicates a leak. */
   | 'too-many-clients'
-  /** An extended namespace cannot be read, so its values are missing or out of date. */
+  /** An extended namespace cannot be read any more, so the process keeps its last values. */
   | 'base-unreadable'
   /** A release has changed keys that keep their startup value. */
   | 'restart-needed'

@@ -1,3 +1,4 @@
+import { type Observable } from 'rxjs';
 import { hostname } from 'node:os';
 import { type ConfigWarning } from './config-warning.js';
 import { type LeaseId } from './entry.js';
@@ -53,6 +54,8 @@ export interface ConnectionWarning {
     | 'tls-failed'
     /** A server or proxy allows fewer HTTP/2 pings than `keepalive.time` sends. The client doubles the interval. */
     | 'too-many-pings'
+    /** The Observable in `endpoints` has failed; its last list stays in use. */
+    | 'endpoints-failed'
     /** No member is reachable. It is reported once per outage. */
     | 'store-away'
     /** The revision of the store has fallen, so writes are lost and fencing tokens repeat. */
@@ -144,12 +147,17 @@ export interface WatchWarning {
   readonly keys: number;
 }
 
+/** The endpoints that a client has been given so far, as `host:port`. Undefined until an Observable has emitted any. */
+export type GivenAddresses = Observable<readonly string[] | undefined> & {
+  readonly value: readonly string[] | undefined;
+};
+
 /** The SDK's interface to its process. Tests inject their own. */
 export interface Host extends Holder {
   /** `host:pid`, to help operators who inspect keys. It need not be unique. */
   readonly identity: string;
-  /** The client's fixed endpoints as `host:port`, which tell the caches of two clusters apart. */
-  readonly endpoints?: readonly string[] | undefined;
+  /** They tell the caches of two clusters apart. */
+  readonly endpoints?: GivenAddresses | undefined;
   warn(warning: ClientWarning): void;
   /** Receives spans, metrics and log lines. Absent if telemetry is disabled. */
   readonly telemetry?: Telemetry;

@@ -4,7 +4,7 @@ import { type CachedState } from './cache-store.js';
 export interface CacheOwner {
   /** 0n until the store has responded. */
   readonly clusterId: bigint;
-  /** As `host:port`. Undefined when they are not a fixed list. */
+  /** As `host:port`. Undefined until an Observable has emitted any. */
   readonly endpoints?: readonly string[] | undefined;
 }
 
@@ -24,6 +24,12 @@ export function whyForeign(state: CachedState, { clusterId, endpoints }: CacheOw
   if (listed.length === 0 || endpoints === undefined || endpoints.some((one) => listed.includes(one)))
     return undefined;
   return `was saved for the endpoints ${listed.join(', ')}, not ${endpoints.join(', ')}, and is ignored; if that is the same cluster, add one of its earlier endpoints to this client's, or start once while the store is reachable`;
+}
+
+/** True if another cluster responds at an address from which the state was saved. Its store was then replaced. */
+export function isFromReplacedStore(state: CachedState, { clusterId, endpoints = [] }: CacheOwner): boolean {
+  const isOther = clusterId !== 0n && state.clusterId !== clusterId;
+  return isOther && endpoints.some((one) => state.endpoints?.includes(one));
 }
 
 /** The endpoints to save with a state that replaces `earlier`. */

@@ -90,8 +90,8 @@ export interface Configs {
    */
   whenLive(options?: LiveOptions): Promise<void>;
   /**
-   * The value of one plain key, under the client's key prefix. Emits the newest value on subscription. It
-   * never errors: while the key is missing, or was never readable, the value is the default.
+   * The value of one plain key, under the client's key prefix. Emits the newest value on subscription. The default
+   * stands only for a key that the store does not have. It never errors, and waits while it cannot read the key.
    */
   value$<T = string>(key: string, options: { readonly codec?: Codec<T>; readonly default: T }): Observable<T>;
   /**

@@ -1,9 +1,10 @@
-import { currentKey, decodeInstance, instanceKey } from '@conclave/config-model';
+import { currentKey, decodeInstance, devStoreKey, instanceKey } from '@conclave/config-model';
 import { type etcdserverpb as pb } from '@conclave/protocol';
-import { firstValueFrom } from 'rxjs';
+import { BehaviorSubject, firstValueFrom } from 'rxjs';
 import { describe, expect, it, vi } from 'vitest';
 import { UnauthorizedError, UnavailableError } from '../base/errors.js';
 import { type ConclaveClient } from '../client.js';
+import { outcomeOf } from '../testing/outcome.js';
 import { configClass } from './model/config-class.js';
 import { type Draft, FakeCenter } from './testing/fake-center.js';
 
@@ -177,27 +178,26 @@ describe('a process that has started from its cache', () => {
 
 describe('a replaced store without a release', () => {
   const sameCluster = 0x1001n;
-  const replacements: [string, (center: FakeCenter) => void, readonly string[]][] = [
-    ['another cluster ID', ({ store }) => store.replaceStore(), []],
-    ['the same cluster ID', ({ store }) => store.replaceStore(sameCluster), [mailKey]],
+  const replacements: [string, (center: FakeCenter) => void][] = [
+    ['another cluster ID', ({ store }) => store.replaceStore()],
+    ['the same cluster ID', ({ store }) => store.replaceStore(sameCluster)],
     [
       'the same cluster ID and a higher revision',
       ({ store }) => {
         store.replaceStore(sameCluster);
         for (let count = 0; count < 20; count += 1) store.putKey('other', 'x');
       },
-      [mailKey],
     ],
   ];
 
-  it.each(replacements)('with %s changes no running value', async (_, replace, cachedKeys) => {
+  it.each(replacements)('with %s changes no running value', async (_, replace) => {
     const center = centerWithHost();
     const { client, hosts } = await start(center);
     replace(center);
     await center.clock.advance(30_000);
     await client.config.whenLive();
     const error = expect.stringContaining(
-      'keeps its values, but a new one would start without them',
+      'keeps its values, but a new one gets them only from its cache',
     ) as string;
     expect([hosts, missingWarnings(center)]).toEqual([['smtp'], [error]]);
     const status = (await firstValueFrom(client.config.status$)).get('mail');
@@ -207,7 +207,7 @@ describe('a replaced store without a release', () => {
 
     await client.close();
     const cached = center.cache.states.get('config/dev/shop')?.entries.map(({ key }) => key);
-    expect(cached).toEqual(cachedKeys);
+    expect(cached).toEqual([mailKey]);
   });
 
   it.each(replacements)('with %s changes no value of a start from the cache', async (_, replace) => {
@@ -231,12 +231,12 @@ describe('a replaced store without a release', () => {
     expect([hosts, missingWarnings(center).length]).toEqual([['smtp'], 1]);
   });
 
-  it('causes a warning at a new start whose cache has a release of the base', async () => {
+  it('changes no inherited value of a new start', async () => {
     const center = centerWithInheritedHost();
     await (await start(center)).client.close();
     center.store.replaceStore(sameCluster);
     center.publish({ mail: dependent('n: 1') });
-    expect((await start(center)).hosts).toEqual(['localhost']);
+    expect((await start(center)).hosts).toEqual(['smtp']);
     expect(missingWarnings(center)).toEqual([expect.stringContaining('no release of shop/base')]);
   });
 
@@ -272,12 +272,109 @@ describe('a replaced store without a release', () => {
     expect([hosts, missingWarnings(center)]).toEqual([['smtp', 'localhost'], []]);
   });
 
-  it('is followed by a new start, which warns if its cache has a release', async () => {
+  /** A center whose release is in the cache of a client with this address. */
+  async function cachedAt(address: string): Promise<FakeCenter> {
     const center = centerWithHost();
+    center.world.endpoints = new BehaviorSubject([address]);
     await (await start(center)).client.close();
-    center.store.replaceStore(sameCluster);
-    expect((await start(center)).hosts).toEqual(['localhost']);
-    expect(missingWarnings(center)).toEqual([expect.stringContaining('without the values of release 3')]);
+    return center;
+  }
+
+  async function hostsOfOneRun(center: FakeCenter): Promise<unknown[]> {
+    const { client, hosts } = await start(center);
+    await client.close();
+    return hosts;
+  }
+
+  it.each(replacements)('with %s changes no value of later starts, until a release', async (_, replace) => {
+    const center = await cachedAt('one:2379');
+    replace(center);
+    expect(await hostsOfOneRun(center)).toEqual(['smtp']);
+    for (let count = 0; count < 20; count += 1) center.store.putKey('other', 'x');
+    center.store.compactTo(center.store.revision);
+    expect(await hostsOfOneRun(center)).toEqual(['smtp']);
+    center.store.partition();
+    expect(await hostsOfOneRun(center)).toEqual(['smtp']);
+    center.store.heal();
+    center.publish({ mail: { content: 'host: new' } });
+    expect(await hostsOfOneRun(center)).toEqual(['new']);
+    center.remove(mailKey);
+    expect(await hostsOfOneRun(center)).toEqual(['localhost']);
+    expect(missingWarnings(center)).toHaveLength(2);
+  });
+
+  it('is not assumed for another cluster at other endpoints', async () => {
+    const center = await cachedAt('one:2379');
+    center.store.replaceStore();
+    center.world.endpoints = new BehaviorSubject(['two:2379']);
+    expect([await hostsOfOneRun(center), missingWarnings(center)]).toEqual([['localhost'], []]);
+  });
+
+  it.each(replacements)('with %s is followed if it belongs to conclave dev', async (_, replace) => {
+    const center = await cachedAt('one:2379');
+    replace(center);
+    center.store.putKey(devStoreKey, '');
+    expect([await hostsOfOneRun(center), missingWarnings(center)]).toEqual([['localhost'], []]);
+  });
+
+  it('fails a start that must not use the cache', async () => {
+    const center = await cachedAt('one:2379');
+    center.store.replaceStore();
+    const outcome = outcomeOf(center.client({ start: { mode: 'require-live' } }).config.ref(Mail));
+    await center.clock.advance(6_000);
+    expect(outcome.error).toMatchObject({ code: 'config-unavailable' });
+    expect(outcome.error?.message).toContain('require-live: the store has lost the release of shop/mail');
+  });
+});
+
+describe.each<[string, (center: FakeCenter) => unknown, string]>([
+  ['is denied', denyReadsOfBase, 'its base shop/base cannot be read (permission denied)'],
+  [
+    'cannot be parsed',
+    (center) => center.publish({ base: { content: 'host: [', unchecked: true } }),
+    'of its base shop/base cannot be read',
+  ],
+])('a base that %s', (_, damage, reason) => {
+  it('fails a start without a cache, until it can be read', async () => {
+    const center = centerWithInheritedHost();
+    damage(center);
+    const { config } = center.client();
+    const outcome = outcomeOf(config.ref(Mail));
+    await center.clock.advance(6_000);
+    expect(outcome.error).toMatchObject({ code: 'config-unavailable' });
+    expect(outcome.error?.message).toContain(reason);
+
+    vi.restoreAllMocks();
+    center.publish({ base: { content: 'host: new' } });
+    await center.clock.advance(31_000);
+    expect((await config.ref(Mail)).value).toEqual({ host: 'new' });
+  });
+
+  it('lets a start use the cache', async () => {
+    const center = centerWithInheritedHost();
+    await (await start(center)).client.close();
+    damage(center);
+    expect((await start(center)).hosts).toEqual(['smtp']);
+  });
+
+  it('gives the defaults to a start that asks for them', async () => {
+    const center = centerWithInheritedHost();
+    damage(center);
+    const outcome = outcomeOf(center.client({ start: { mode: 'defaults' } }).config.ref(Mail));
+    await center.clock.advance(6_000);
+    expect(outcome.value?.value).toEqual({ host: 'localhost' });
+  });
+
+  it('holds back the release that adds it', async () => {
+    const center = centerWithHost();
+    const { client, hosts } = await start(center);
+    center.publish({ base: { content: 'host: smtp' } });
+    damage(center);
+    center.publish({ mail: dependent('n: 1') });
+    await center.clock.advance(3_000);
+    const status = (await firstValueFrom(client.config.status$)).get('mail');
+    expect([hosts, status?.state]).toEqual([['smtp'], 'rejected']);
+    expect(status?.error).toContain(reason);
   });
 });
 

@@ -156,7 +156,7 @@ describe('a start without the store', () => {
     expect(center.warnings[0]?.message).toContain('the store did not respond within 5000 ms: using');
   });
 
-  it('warns when an extended namespace cannot be read', async () => {
+  it('warns when an extended namespace cannot be read any more', async () => {
     const center = new FakeCenter();
     center.publish({
       'base/defaults': { content: 'max: 1' },

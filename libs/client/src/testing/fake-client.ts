@@ -20,6 +20,8 @@ export class FakeWorld {
   readonly exits: number[] = [];
   /** The members' time for the clients that are created from now on. Default: unknown. */
   time: ClientNetwork['time'];
+  /** The addresses of the clients that are created from now on, as their caches record them. Default: none. */
+  endpoints: Host['endpoints'];
   private clients = 0;
 
   /**
@@ -36,6 +38,7 @@ export class FakeWorld {
     this.clients += 1;
     const host: Host = {
       identity: `host:${this.clients}`,
+      endpoints: this.endpoints,
       warn: (warning) => this.warnings.push(warning),
       exit: (code) => this.exits.push(code),
     };

@@ -1,9 +1,11 @@
-import { Observable, type Subscriber, type Subscription } from 'rxjs';
+import { filter, firstValueFrom, merge, Observable, skip, type Subscriber, type Subscription } from 'rxjs';
 import { type ConfigWarningCode, type OnConfigWarning } from '../base/config-warning.js';
+import { type GivenAddresses } from '../base/host.js';
 import { type Clock, type Timer } from '../base/runtime.js';
 import { SlicedWork, type Steps } from '../base/sliced-work.js';
 import { type CacheOwner, endpointsAfter, whyForeign } from '../cache/cache-owner.js';
 import { type CachedState, type CacheStore, type PinnedState } from '../cache/cache-store.js';
+import { delayed$ } from './delayed.js';
 import { type WatchSignal } from './resuming-watch.js';
 import { StateFold } from './state-fold.js';
 import { type StateReading, type StateView } from './state.js';
@@ -15,6 +17,7 @@ export interface StateKeeping {
   readonly clock: Clock;
   readonly warn: OnConfigWarning;
   readonly owner: () => CacheOwner;
+  readonly endpoints$?: GivenAddresses | undefined;
 }
 
 /**
@@ -40,6 +43,8 @@ const saveEveryMs = 5_000;
 const retryMaxMs = 300_000;
 /** The interval between two checks of the pinned file. */
 const lookEveryMs = 5_000;
+/** How long a cached state waits for the first list of endpoints, which may show that it is from another cluster. */
+const firstListMs = 1_000;
 
 /**
  * The state of one subscriber.
@@ -81,6 +86,11 @@ class KeptState<T> {
       error: (error: unknown) => this.jobs.add(() => this.subscriber.error(error)),
       complete: () => this.jobs.add(() => this.subscriber.complete()),
     });
+    const newAddresses$ = this.keeping.endpoints$?.pipe(
+      skip(1),
+      filter(() => this.fold.isLive),
+    );
+    this.watching.add(newAddresses$?.subscribe(() => this.saveSoon()));
   }
 
   stop(): void {
@@ -110,7 +120,7 @@ class KeptState<T> {
   }
 
   private async load(): Promise<void> {
-    const { store, id, owner } = this.keeping;
+    const { store, id, owner, endpoints$, clock } = this.keeping;
     let cached: CachedState | undefined;
     try {
       cached = await store.load(id);
@@ -118,6 +128,8 @@ class KeptState<T> {
       this.warn('cache-unusable', `the cached state ${id.join(' ')} cannot be read: ${messageOf(error)}`);
     }
     this.loaded = cached && { ...cached, entries: [] };
+    if (cached?.endpoints !== undefined && endpoints$ !== undefined && endpoints$.value === undefined)
+      await firstValueFrom(merge(endpoints$.pipe(filter(Boolean)), delayed$(clock, firstListMs)));
     if (cached === undefined || this.fold.isLive || this.subscriber.closed) return;
     const reason = whyForeign(cached, owner());
     if (reason !== undefined)

@@ -1,4 +1,5 @@
 import { filter, map, type Observable, takeUntil, tap } from 'rxjs';
+import { type GivenAddresses } from '../base/host.js';
 import { type BackoffOptions } from '../base/backoff.js';
 import { type Duration, durationMs } from '../base/duration.js';
 import { type Entry, type Revision } from '../base/entry.js';
@@ -86,8 +87,8 @@ type SignalOptions = WatchOptions & { readonly baseline?: readonly Key[]; readon
 export interface WatchSurroundings extends Holder {
   readonly warn: (warning: ClientWarning) => void;
   readonly telemetry?: Telemetry;
-  /** The client's fixed endpoints as `host:port`, which a cached state records. */
-  readonly endpoints?: readonly string[] | undefined;
+  /** A cached state records them. */
+  readonly endpoints?: GivenAddresses | undefined;
 }
 
 /** Watches keys and ranges under the client's key prefix: `client.watch`. */
@@ -200,8 +201,9 @@ export class Watches {
       warn: this.surroundings.warn,
       owner: () => ({
         clusterId: serverInfoOf(this.store)?.clusterId ?? this.clusterIdSeen,
-        endpoints: this.surroundings.endpoints,
+        endpoints: this.surroundings.endpoints?.value,
       }),
+      endpoints$: this.surroundings.endpoints,
     };
     return shared$(keptStateOf(signals$, options, keeping));
   }

@@ -27,6 +27,9 @@ const configRoot = '/conclave/config/';
 const releaseRoot = '/conclave/releases/';
 const instanceRoot = '/conclave/instances/';
 
+/** Exists in the store of `conclave dev`, so that clients do not keep releases that it lacks. */
+export const devStoreKey = '/conclave/dev-store';
+
 function namespacePath(id: NamespaceId): string {
   const { env, app, namespace } = id;
   return `${encodeSegment(env, 'env')}/${encodeSegment(app, 'app')}/${encodeSegment(namespace, 'namespace')}/`;

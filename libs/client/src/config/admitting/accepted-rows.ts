@@ -1,5 +1,6 @@
 import { formatRef } from '@conclave/config-model';
 import { documentsOf, extendedNames, inputsOf, viewOf } from '../receiving/effective-document.js';
+import { lostRows } from '../receiving/lost-rows.js';
 import { type StoredRows } from '../receiving/release-choice.js';
 import { type LoadedRelease } from '../receiving/release-content.js';
 import { type StateCache } from '../receiving/state-cache.js';
@@ -37,6 +38,8 @@ export class AcceptedRows {
       // Without any copy of a base, the cache would start its other dependents without its values.
       const isMissing = needed.has(name) && !this.rows.has(name) && cache.revisionOf(name) === 0n;
       if (liveRows !== undefined && (!withheld.has(name) || isMissing)) this.rows.set(name, liveRows);
+      const kept = live?.isKept === true ? (this.rows.get(name) ?? cache.rowsOf(name)) : undefined;
+      if (kept !== undefined) this.rows.set(name, lostRows(kept));
     }
   }
 

@@ -1,6 +1,7 @@
-import { filter, firstValueFrom, type Observable, Subject } from 'rxjs';
+import { filter, firstValueFrom, type Observable, Subject, type Subscription } from 'rxjs';
 import { abortable, pauseWithoutStalls } from '../../base/cancellation.js';
 import { ClosedError, UnavailableError } from '../../base/errors.js';
+import { type GivenAddresses } from '../../base/host.js';
 import { Stop } from '../../base/stop.js';
 import { type BatchCause } from '../../watch/revision-batch.js';
 import { type ConfigSettings, namespaceName, shownName } from '../model/config-options.js';
@@ -28,7 +29,7 @@ import { CacheNote } from '../receiving/cache-note.js';
 import { FailedStart } from '../receiving/failed-start.js';
 
 export interface ReaderDependencies extends WatchDependencies {
-  readonly endpoints?: readonly string[] | undefined;
+  readonly endpoints?: GivenAddresses | undefined;
 }
 
 /**
@@ -68,7 +69,9 @@ export class ConfigReader {
   /** Hot. Emits when a watch delivers another release, before that is validated. */
   readonly releaseChanges$: Observable<ReleaseChange> = this.releaseChanges.asObservable();
   private readonly stopping = new AbortController();
-  private isStarted = false;
+  /** Resolves when the cache and the local files have been read. Undefined before the first request. */
+  private preparing: Promise<void> | undefined;
+  private readonly addresses: Subscription | undefined;
   private isPrepared = false;
   /** True from an interruption of a watch until the releases that it has missed are applied or rejected. */
   isBehind = false;
@@ -123,6 +126,10 @@ export class ConfigReader {
         this.identified.abort();
       },
       cachedInUse: (name) => this.cachedInUse(name),
+      startRelease: (name) =>
+        this.isPrepared && this.layers.startRelease(name) === undefined
+          ? undefined
+          : this.preparing?.then(() => this.layers.startRelease(name)),
       released: (change) => this.releaseChanges.next(change),
       shown: (states) => this.onShown(states),
       changed: (name, cause) => this.refresh(cause, this.affectedBy([name])),
@@ -139,6 +146,8 @@ export class ConfigReader {
       this.failedStart,
       clock.wall(),
     );
+    // The cache must list the newest addresses before the next outage.
+    this.addresses = endpoints?.subscribe(() => this.updated());
   }
 
   /**
@@ -266,6 +275,7 @@ export class ConfigReader {
 
   async close(): Promise<void> {
     this.stopping.abort(new ClosedError());
+    this.addresses?.unsubscribe();
     this.watches.close();
     this.admission.close();
     this.files.close();
@@ -277,15 +287,14 @@ export class ConfigReader {
   }
 
   private start(): void {
-    if (this.isStarted) return;
-    this.isStarted = true;
+    if (this.preparing !== undefined) return;
     const ready = Promise.all([
       this.loadCache(),
       this.failedStart?.load(),
       this.files.start(),
       this.dataKeys.start(),
     ]);
-    void ready.then(() => {
+    this.preparing = ready.then(() => {
       this.isPrepared = true;
       this.refresh('initial');
       this.updated();
@@ -333,9 +342,6 @@ export class ConfigReader {
     if (!this.isPrepared || this.stopping.signal.aborted) return false;
     const inputs = among.map(({ watch, source }) => this.layers.partsOf(watch, source));
     for (const { watch } of among) for (const base of watch.bases) this.warnIfUnreadable(base);
-    const starting = among.filter(({ received }) => received === undefined);
-    for (const name of new Set(starting.flatMap(({ watch }) => [watch.name, ...watch.bases])))
-      this.warnIfOnlyCached(name);
     this.admission.propose(
       inputs.filter((parts) => parts !== undefined),
       cause,
@@ -357,31 +363,24 @@ export class ConfigReader {
     return cached.flatMap(documentsOf).find((document) => document.name === name)?.release;
   }
 
-  /** A start follows the store, which may have lost its data. */
-  private warnIfOnlyCached(name: string): void {
-    const state = this.find(name)?.usable;
-    if (state === undefined || state.release !== undefined) return;
-    const cached = this.cache?.namespace(name)?.release;
-    if (cached === undefined) return;
-    const namespace = shownName(this.settings, name);
-    const message = `the store has no release of ${name}, so this process starts without the values of release ${cached.head.release}, which its cache has; if the store has lost its data, restore a backup, or release the configuration again`;
-    this.settings.warn({ code: 'release-missing', namespace, message });
-  }
-
   private cachedInstead(name: string): DocumentView | undefined {
     // The newest cached release can be a candidate that has never run.
     if (this.settings.wiring.hasRun !== undefined) this.lastRun?.useLastRun();
-    return this.settings.mode === 'require-live' ? undefined : this.cachedView(name);
+    if (this.settings.mode === 'require-live') return undefined;
+    const { watch, received } = this.requested(name)!;
+    const isUnavailable = received?.parts.unavailableReason !== undefined;
+    return this.cachedView(name) ?? (isUnavailable ? viewOf(this.layers.defaultParts(watch)) : undefined);
   }
 
-  /** The status shows only requested namespaces, so the failure of a base would otherwise go unnoticed. */
+  /** The status shows only requested namespaces, so it would go unnoticed that the process keeps the values of a base. */
   private warnIfUnreadable(base: string): void {
-    const failure = this.find(base)?.failure;
+    const { failure, release } = this.find(base) ?? {};
+    if (release === undefined) return;
     if (failure === undefined) this.unreadable.delete(base);
     if (failure === undefined || this.requested(base) !== undefined || this.unreadable.has(base)) return;
     this.unreadable.add(base);
     const namespace = shownName(this.settings, base);
-    const message = `the extended namespace '${namespace}' cannot be read (${failure.message}), so its values are missing or out of date; grant this client read permission for it`;
+    const message = `the extended namespace '${namespace}' cannot be read (${failure.message}), so this process keeps its last values; grant this client read permission for it`;
     this.settings.warn({ code: 'base-unreadable', namespace, message });
   }
 }

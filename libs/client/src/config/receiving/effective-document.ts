@@ -33,6 +33,8 @@ export interface DocumentLayers {
   readonly release: LoadedRelease | undefined;
   /** The releases that this one extends, lowest first, with their names. Missing ones are left out. */
   readonly below: readonly { readonly name: string; readonly release: LoadedRelease }[];
+  /** The reason why these documents are incomplete, such as a base that cannot be read. They then give no view. */
+  readonly unavailableReason?: string | undefined;
   /** A document that an operator pinned. It replaces the release. */
   readonly pinned: { readonly document: ParsedDocument; readonly text: string } | undefined;
   /** The values of the override file by path. They take precedence over everything. */
@@ -94,6 +96,7 @@ export function documentOrRejection(
 ):
   | { readonly view: DocumentView; readonly rejectionReason?: never }
   | { readonly view?: never; readonly rejectionReason: string } {
+  if (parts.unavailableReason !== undefined) return { rejectionReason: parts.unavailableReason };
   try {
     const view = effectiveDocument(parts);
     inputsByView.set(view, parts);
@@ -112,7 +115,9 @@ export function viewOf(parts: DocumentLayers | undefined): DocumentView | undefi
 /** True when both make the same document. Losing or regaining the connection changes only the status. */
 export function isSameInput(a: DocumentLayers, b: DocumentLayers | undefined): boolean {
   return (
-    (['source', 'release', 'pinned', 'override'] as const).every((key) => a[key] === b?.[key]) &&
+    (['source', 'release', 'pinned', 'override', 'unavailableReason'] as const).every(
+      (key) => a[key] === b?.[key],
+    ) &&
     a.below.length === b?.below.length &&
     a.below.every(({ release }, at) => release === b.below[at]?.release)
   );

@@ -78,6 +78,10 @@ export class LastRunCache extends StateCache {
     return (this.fallback === undefined ? undefined : this.lastRun.namespace(name)) ?? super.namespace(name);
   }
 
+  override rowsOf(name: string): StoredRows | undefined {
+    return (this.fallback === undefined ? undefined : this.lastRun.rowsOf(name)) ?? super.rowsOf(name);
+  }
+
   /** Falls back to the last run during this start. */
   useLastRun(): void {
     if (this.start?.usesLastRun === false) void this.record({ ...this.start, usesLastRun: true });

@@ -1,7 +1,9 @@
 import { type ConfigSettings, shownName } from '../model/config-options.js';
 import { type ConfigFreshness, type ConfigSource } from '../model/document-view.js';
-import { type DocumentLayers, extendedNames } from './effective-document.js';
+import { type DocumentLayers, documentsOf, extendedNames } from './effective-document.js';
 import { type LocalFiles } from './local-files.js';
+import { lostRevision } from './lost-rows.js';
+import { type StartRelease } from './namespace-feed.js';
 import { type LoadedRelease } from './release-content.js';
 import { loadStartupRelease, type StartupRelease } from './startup-release.js';
 import { type StateCache } from './state-cache.js';
@@ -34,13 +36,35 @@ export class LayerSources {
       const { release, revision } = usable;
       const below = this.below(release, (other) => this.tracked.get(other)?.release);
       const current = this.parts(name, 'server', freshness ?? { kind: 'live' }, { release, below, revision });
+      const unavailableReason = this.unavailableReason(tracked, shown);
+      if (unavailableReason !== undefined) return { ...current, unavailableReason };
       if (shown === 'server') return current;
       return this.failedStart?.insteadOf(current, () => this.lastRunParts(name)) ?? current;
     }
     if (live === undefined && (!tracked.isOverdue || this.settings.mode === 'require-live')) return undefined;
     const cached = this.startupParts(name) ?? this.cachedParts(name);
-    if (cached !== undefined || live !== undefined || this.settings.mode !== 'defaults') return cached;
+    return cached ?? (live === undefined ? this.defaultParts(tracked) : undefined);
+  }
+
+  /** Undefined unless the application has chosen to start without a release that cannot be read. */
+  defaultParts({ name, freshness }: TrackedNamespace): DocumentLayers | undefined {
+    if (this.settings.mode !== 'defaults') return undefined;
     return this.parts(name, 'default', freshness ?? this.unknown, {});
+  }
+
+  /** The release of a namespace or base that a start without the store would use. */
+  startRelease(name: string): StartRelease | undefined {
+    const startup = [name, ...this.tracked.keys()].flatMap((each) => documentsOf(this.startupParts(each)));
+    const release = (startup.find((each) => each.name === name) ?? this.cache?.namespace(name))?.release;
+    return release && { release, isLost: this.cache?.revisionOf(name) === lostRevision };
+  }
+
+  private unavailableReason(tracked: TrackedNamespace, shown: ConfigSource | undefined): string | undefined {
+    const bases = tracked.bases.flatMap((base) => this.tracked.get(base) ?? []);
+    const lost = [tracked, ...bases].find(({ live }) => live?.isKept === true);
+    if (lost !== undefined && shown === undefined && this.settings.mode === 'require-live')
+      return `the store has lost the release of ${lost.name}; restore a backup, or release the configuration again`;
+    return bases.map((base) => base.unreadableReason).find((reason) => reason !== undefined);
   }
 
   /** The releases that the preload or `conclave run` has turned into this process's variables. */
@@ -62,6 +86,7 @@ export class LayerSources {
     const cached = cache?.namespace(name);
     if (cached === undefined) return undefined;
     const below = this.below(cached.release, (other) => cache?.namespace(other)?.release);
+    if (below.length < extendedNames(cached.release).length) return undefined;
     const freshness: ConfigFreshness = { kind: 'cached', savedAt: cache?.savedAt ?? 0 };
     return this.parts(name, 'cache', freshness, { ...cached, below });
   }

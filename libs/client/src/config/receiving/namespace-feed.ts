@@ -1,4 +1,10 @@
-import { ConfigModelError, formatRef, type NamespaceId, namespacePrefix } from '@conclave/config-model';
+import {
+  ConfigModelError,
+  devStoreKey,
+  formatRef,
+  type NamespaceId,
+  namespacePrefix,
+} from '@conclave/config-model';
 import { type Subscription } from 'rxjs';
 import { type Backoff } from '../../base/backoff.js';
 import { pause } from '../../base/cancellation.js';
@@ -12,6 +18,7 @@ import { type RevisionBatch } from '../../watch/revision-batch.js';
 import { type Watches } from '../../watch/watches.js';
 import { type CohortLookup } from './cohort-lookup.js';
 import { type DataKeys } from './data-keys.js';
+import { lostRevision } from './lost-rows.js';
 import { isPast } from './past-revision.js';
 import { type ReaderTraits } from '../model/config-options.js';
 import {
@@ -47,6 +54,14 @@ export interface EarlierRelease {
   /** The release that the gate has shown last, or else the one from the cache. */
   readonly inUse: () => LoadedRelease | undefined;
   readonly isFromOtherCluster: () => boolean;
+  /** For a namespace that has not been shown yet: the release that a start without the store would use. */
+  readonly atStart: () => Promise<StartRelease | undefined> | undefined;
+}
+
+export interface StartRelease {
+  readonly release: LoadedRelease;
+  /** True if the cache already shows that this store has never held it. */
+  readonly isLost: boolean;
 }
 
 export interface FeedObserver {
@@ -306,18 +321,37 @@ export class NamespaceFeed {
     const { cause, complete } = intake;
     // The gate may still hold `good`, which then must not be shown without the missed release of its base.
     const inUse = this.earlier.inUse();
-    const decide = (isDeleted: boolean): void =>
-      this.tell(intake, isDeleted ? undefined : inUse, undefined, needs, !isDeleted);
-    if (inUse === undefined) return decide(true);
-    if (cause === 'store-replaced' || this.last?.isKept === true || this.earlier.isFromOtherCluster())
-      return decide(false);
-    if (cause === 'change' && !complete) return decide(true);
-    this.awaitRead(() => this.mayHaveHeld(inUse), decide);
+    const isOtherStore =
+      cause === 'store-replaced' || this.last?.isKept === true || this.earlier.isFromOtherCluster();
+    const isDeleted = cause === 'change' && !complete && !isOtherStore;
+    const atStart = this.earlier.atStart();
+    const keep = (kept: LoadedRelease | undefined): void =>
+      this.tell(intake, kept, undefined, needs, kept !== undefined);
+    if (isDeleted || (inUse ?? atStart) === undefined) return keep(undefined);
+    const lostRelease = async (): Promise<LoadedRelease | undefined> => {
+      const start = await atStart;
+      const release = inUse ?? start?.release;
+      if (release === undefined) return undefined;
+      const isLost = isOtherStore || start?.isLost === true || !(await this.mayHaveHeld(release));
+      return isLost && !(await this.isDevStore()) ? release : undefined;
+    };
+    this.awaitRead(lostRelease, keep);
+  }
+
+  /** The files of `conclave dev` are the whole truth, once it has released them and marked its store. */
+  private async isDevStore(): Promise<boolean> {
+    try {
+      const mark = await this.context.kv.get(devStoreKey, { signal: this.stopping.signal });
+      return mark !== null && mark.createRevision <= this.position;
+    } catch (error) {
+      if (asConclaveError(error).reason === 'PermissionDenied') return false;
+      throw error;
+    }
   }
 
   /** A wiped store can have the same cluster ID and a higher revision. Then only its history differs. */
   private async mayHaveHeld({ modRevision: revision }: LoadedRelease): Promise<boolean> {
-    if (revision > this.position) return false;
+    if (revision === lostRevision || revision > this.position) return false;
     const found = await this.read(revision, true);
     const isCompacted = found.revision !== revision;
     return isCompacted || found.entries.some(({ modRevision }) => modRevision === revision);

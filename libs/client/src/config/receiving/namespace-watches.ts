@@ -7,7 +7,7 @@ import { type KvStore } from '../../base/kv-store.js';
 import { type ConfigSettings, shownName } from '../model/config-options.js';
 import { CohortLookup } from './cohort-lookup.js';
 import { extendedNames } from './effective-document.js';
-import { type FeedDependencies, NamespaceFeed } from './namespace-feed.js';
+import { type EarlierRelease, type FeedDependencies, NamespaceFeed } from './namespace-feed.js';
 import { type LoadedRelease } from './release-content.js';
 import { type GateNeed, type NamespaceState, ReleaseGate } from './release-gate.js';
 import { retryFailedMs } from './retried-watch.js';
@@ -26,6 +26,7 @@ export interface WatchObserver {
   identified(clusterId: bigint): void;
   /** The release of a namespace or base that the application has got from the cache. */
   cachedInUse(name: string): LoadedRelease | undefined;
+  startRelease(name: string): ReturnType<EarlierRelease['atStart']>;
   released(change: ReleaseChange): void;
   /** Receives the states that passed the gate together. */
   shown(states: readonly NamespaceState[]): void;
@@ -117,6 +118,7 @@ export class NamespaceWatches {
           return tracked.release;
         },
         isFromOtherCluster: () => tracked.isFromOtherCluster,
+        atStart: () => (tracked.usable === undefined ? this.observer.startRelease(name) : undefined),
       },
       {
         identified: (clusterId) => this.observer.identified(clusterId),

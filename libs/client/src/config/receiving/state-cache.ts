@@ -1,10 +1,12 @@
 import { atOnce, formatRef, type InstanceTraits, parseKey } from '@conclave/config-model';
 import { type OnConfigWarning } from '../../base/config-warning.js';
+import { type GivenAddresses } from '../../base/host.js';
 import { type Clock, type Timer } from '../../base/runtime.js';
-import { type CacheOwner, endpointsAfter, whyForeign } from '../../cache/cache-owner.js';
+import { type CacheOwner, endpointsAfter, isFromReplacedStore, whyForeign } from '../../cache/cache-owner.js';
 import { type CachedState, type CacheStore } from '../../cache/cache-store.js';
 import { type ConfigSettings } from '../model/config-options.js';
 import { messageOf } from '../model/error-message.js';
+import { lostRow } from './lost-rows.js';
 import { basesOf, chooseRelease, groupOf, type StoredRow, type StoredRows } from './release-choice.js';
 import { correctionsOf, loadRelease, type LoadedRelease } from './release-content.js';
 
@@ -17,7 +19,7 @@ export interface CachedNamespace {
 export interface StateCacheDependencies {
   readonly store: CacheStore;
   readonly id: readonly string[];
-  readonly endpoints?: CacheOwner['endpoints'];
+  readonly endpoints?: GivenAddresses | undefined;
   readonly clock: Clock;
   readonly traits: InstanceTraits;
   readonly warn: OnConfigWarning;
@@ -57,7 +59,7 @@ export function saveRetryMs(failures: number): number {
  */
 export class StateCache {
   private loaded: CachedState | undefined;
-  private rows = new Map<string, Map<string, StoredRow>>();
+  private loadedRows = new Map<string, StoredRows>();
   private readonly read = new Map<string, CachedNamespace | undefined>();
   /** The newest revision of each namespace that this process has saved. */
   private written = new Map<string, bigint>();
@@ -82,7 +84,13 @@ export class StateCache {
     } catch (error) {
       this.warn('cache-unusable', `the cached configuration cannot be read: ${messageOf(error)}`);
     }
+    this.loadedRows = this.sorted(this.loaded?.entries ?? []);
     this.checkOwner();
+  }
+
+  /** The rows of the loaded state, unless it may be from another cluster. */
+  private get rows(): Namespaces {
+    return this.loaded && whyForeign(this.loaded, this.owner) === undefined ? this.loadedRows : new Map();
   }
 
   /** The reason why the loaded state is ignored until the store has shown that it is from the same cluster. */
@@ -92,7 +100,7 @@ export class StateCache {
   }
 
   private get owner(): CacheOwner {
-    return { clusterId: this.clusterId, endpoints: this.context.endpoints };
+    return { clusterId: this.clusterId, endpoints: this.context.endpoints?.value };
   }
 
   get savedAt(): number {
@@ -119,6 +127,11 @@ export class StateCache {
       : (this.context.shared?.revisionOf(name) ?? 0n);
   }
 
+  /** The rows behind {@link namespace}. */
+  rowsOf(name: string): StoredRows | undefined {
+    return this.rows.get(name) ?? this.context.shared?.rowsOf(name);
+  }
+
   private readNamespace(name: string, rows: StoredRows, revision: bigint): CachedNamespace | undefined {
     try {
       const { chosen } = chooseRelease(rows, this.context.traits);
@@ -137,12 +150,12 @@ export class StateCache {
       return { release, revision };
     } catch (error) {
       this.warn('cache-unusable', `the cached configuration of ${name} cannot be used: ${messageOf(error)}`);
-      this.rows.delete(name);
+      this.loadedRows.delete(name);
       return undefined;
     }
   }
 
-  /** Sets the cluster id of the store. A saved state of another cluster is dropped. */
+  /** Sets the cluster id of the store. A saved state of another cluster is dropped, unless this store has replaced it. */
   identify(clusterId: bigint): void {
     this.context.shared?.identify(clusterId);
     this.clusterId = clusterId;
@@ -256,16 +269,19 @@ export class StateCache {
     return all;
   }
 
-  /** Makes the rows of the loaded state available, unless it may be from another cluster. */
+  /** Adopts or drops the loaded state, once the cluster ID is known. */
   private checkOwner(): void {
     if (this.loaded === undefined) return;
+    if (isFromReplacedStore(this.loaded, this.owner)) {
+      this.loaded = { ...this.loaded, clusterId: this.clusterId, entries: this.loaded.entries.map(lostRow) };
+      this.loadedRows = this.sorted(this.loaded.entries);
+      this.saveSoon();
+    }
     const reason = whyForeign(this.loaded, this.owner);
-    if (reason === undefined && this.rows.size === 0) this.rows = this.sorted(this.loaded.entries);
     // A state that only the cluster ID has confirmed must list this client's endpoints before the next outage.
     if (reason === undefined && whyForeign(this.loaded, { ...this.owner, clusterId: 0n })) this.saveSoon();
     if (reason === undefined || this.clusterId === 0n) return;
     this.loaded = undefined;
-    this.rows = new Map();
     this.warn('cache-unusable', `the cached configuration ${reason}`);
   }
 

@@ -51,18 +51,26 @@ export class NamespaceWatch {
     return extendedNames(this.live?.release);
   }
 
+  /** The reason why there is nothing to inherit, although the store may have a release. */
+  get unreadableReason(): string | undefined {
+    if (this.usable !== undefined || this.cached !== undefined) return undefined;
+    const rejected = this.live?.rejected;
+    return rejected === undefined
+      ? `its base ${this.name} cannot be read (${this.failure?.message ?? 'no response yet'}); grant this client read permission for it`
+      : `release ${rejected.release} of its base ${this.name} cannot be read: ${rejected.message}`;
+  }
+
   /** Set while the process keeps a release that the store lacks. */
   get keptNotice(): string | undefined {
     if (this.live?.isKept !== true) return undefined;
-    return `the store was replaced and has no release of ${this.name}; this process keeps its values, but a new one would start without them; restore a backup, or release the configuration again, with the same bases`;
+    return `the store was replaced and has no release of ${this.name}; this process keeps its values, but a new one gets them only from its cache; restore a backup, or release the configuration again, with the same bases`;
   }
 
   /** The store's rows, if they may be cached. */
   get liveRows(): StoredRows | undefined {
     const live = this.usable;
     if (live === undefined) return undefined;
-    // The cache of the same cluster stays as it is.
-    if (live.isKept === true) return this.isFromOtherCluster ? new Map() : undefined;
+    if (live.isKept === true) return undefined;
     // A trial ends with its lease, which a start without the store could not notice.
     if (live.release?.isTrial === true) return undefined;
     // The cache may start another instance, which other gray rules select.

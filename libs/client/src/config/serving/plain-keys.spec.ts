@@ -49,7 +49,7 @@ describe('the value of a plain key', () => {
     expect(seen).toEqual(expected);
   });
 
-  it('is the default when the store does not answer, and never errors', async () => {
+  it('emits nothing while the store does not respond, and never errors', async () => {
     const world = new FakeWorld();
     world.store.partition();
     const seen: string[] = [];
@@ -59,12 +59,12 @@ describe('the value of a plain key', () => {
       .config.value$('n', { default: 'none' })
       .subscribe({ next: (value) => seen.push(value), error: (error) => errors.push(error) });
     await world.clock.advance(5_000);
-    expect(seen).toEqual(['none']);
+    expect(seen).toEqual([]);
     world.store.putKey('n', 'there');
     world.store.heal();
     await world.clock.advance(5_000);
     world.store.cutStreams(new UnauthorizedError('no'));
-    expect(seen).toEqual(['none', 'there']);
+    expect(seen).toEqual(['there']);
     expect(errors).toEqual([]);
   });
 

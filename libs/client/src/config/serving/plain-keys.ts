@@ -47,9 +47,8 @@ function treeOf(values: ReadonlyMap<string, ConfigValue>) {
 const keepWarmMs = 5_000;
 
 /**
- * The value of one key. It is the default while the key does not exist, has never been readable, or while the
- * store has not answered yet. Never errors. The subscribers of one observable share a watch and get the
- * newest value on subscription.
+ * The value of one key, or the default while the store does not have the key. It emits nothing until it can read the
+ * key, and never errors. The subscribers of one observable share a watch and get the newest value on subscription.
  */
 export function plainValue<T>(
   key: string,
@@ -58,30 +57,18 @@ export function plainValue<T>(
   context: KeysDependencies & { readonly closed: Stop },
 ): Observable<T> {
   const value$ = new Observable<T>((subscriber) => {
-    let isKnown = false;
-    const give = (value: T): void => {
-      isKnown = true;
-      subscriber.next(value);
-    };
-    const failed = (): void => {
-      if (!isKnown) subscriber.next(options.default);
-    };
-    return retriedKeys(signals$, context, { keys: key, failed }).subscribe({
+    return retriedKeys(signals$, context, { keys: key }).subscribe({
       next: (signal) => {
-        if (signal.kind !== 'batch') {
-          if (signal.kind === 'stale') failed();
-          return;
-        }
+        if (signal.kind !== 'batch') return;
         const change = signal.batch.changes.at(-1);
         // After a compaction, a batch is the difference to the known state, and is empty if the key has not changed.
         if (change === undefined && !signal.batch.complete) return;
-        if (change?.type !== 'put') return give(options.default);
+        if (change?.type !== 'put') return subscriber.next(options.default);
         const decoded = decodedOr(options.codec, change.value, change.key);
-        if (decoded !== undefined) return give(decoded.value);
+        if (decoded !== undefined) return subscriber.next(decoded.value);
         // The codec's error is left out, because it can quote the value.
-        const message = `the codec cannot decode the value of '${key}', so the last good value or the default stays in use; correct the value`;
+        const message = `the codec cannot decode the value of '${key}', so it is not emitted; correct the value`;
         context.warn({ code: 'release-rejected', message });
-        if (!isKnown) give(options.default);
       },
       complete: () => subscriber.complete(),
     });

@@ -12,7 +12,7 @@ export interface KeysDependencies {
 interface Retries {
   /** The key or prefix, for the warning. */
   readonly keys: string;
-  readonly failed: (error: ConclaveError) => void;
+  readonly failed?: (error: ConclaveError) => void;
   /** Ends the wait for the next attempt. */
   readonly retries$?: Observable<void>;
 }
@@ -29,7 +29,7 @@ export function retriedKeys<T>(
       const message = `'${keys}' cannot be read (${error.message}), so its values are missing or out of date; grant this client read permission for it`;
       if (!hasWarned) warn({ code: 'keys-unreadable', message });
       hasWarned = true;
-      failed(error);
+      failed?.(error);
     };
     return retriedWatch(watch$.pipe(tap(() => (hasWarned = false))), clock, onFailure, retries$);
   });

@@ -36,7 +36,11 @@ export function startValue<C extends object>(
   const shown = shownName(reader.settings, name);
   const keepsLast = definition.onInvalid !== 'fail';
   const isDocumentRejected = rejection !== undefined && namespace.classRejections.length === 0;
-  if (isDocumentRejected && (view === undefined || !keepsLast)) {
+  if (view === undefined && decided?.unavailableReason !== undefined)
+    throw new ConfigUnavailableError(
+      `the configuration '${shown}' is incomplete, and ${whyNotCached(reader)}: ${decided.unavailableReason}`,
+    );
+  if (isDocumentRejected && decided?.unavailableReason === undefined && (view === undefined || !keepsLast)) {
     throw new ConfigInvalidError(shown, namespace.watch.live?.revision ?? 0n, [rejection.message]);
   }
   if (view === undefined) throw unavailable(shown, reader, namespace.watch);
@@ -86,17 +90,16 @@ export function sharedFallback<C extends object>(
 }
 
 function unavailable(shown: string, reader: ConfigReader, tracked: TrackedNamespace): ConfigUnavailableError {
-  const { startMs, mode, cache } = reader.settings;
-  const cached =
-    mode === 'require-live'
-      ? 'start.mode is require-live'
-      : cache === undefined
-        ? 'there is no cache'
-        : (reader.cache?.doubt ?? 'the cache does not have it');
+  const { startMs } = reader.settings;
   const stale = tracked.freshness?.kind === 'stale' ? tracked.freshness.error : undefined;
   const cause = tracked.failure ?? stale;
   return new ConfigUnavailableError(
-    `the configuration '${shown}' could not be read within ${startMs} ms${cause === undefined ? '' : ` (${cause.message})`}, and ${cached}`,
+    `the configuration '${shown}' could not be read within ${startMs} ms${cause === undefined ? '' : ` (${cause.message})`}, and ${whyNotCached(reader)}`,
     { cause },
   );
+}
+
+function whyNotCached({ settings, cache }: ConfigReader): string {
+  if (settings.mode === 'require-live') return 'start.mode is require-live';
+  return cache === undefined ? 'there is no cache' : (cache.doubt ?? 'the cache does not have it');
 }

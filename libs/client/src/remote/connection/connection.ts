@@ -22,6 +22,7 @@ import { type DiscoveredMembers, Endpoints } from './endpoints.js';
 import { checkFailover } from './failover-check.js';
 import { searchLeader } from './leader-search.js';
 import { type Link } from './link.js';
+import { retriedList } from './retried-list.js';
 import { RoundPauses, type RoundPausesOptions } from './round-pauses.js';
 import { StoreIdentity } from './store-identity.js';
 import { ThawCheck } from './thaw-check.js';
@@ -87,7 +88,8 @@ export class ClusterConnection {
     this.identity = new StoreIdentity(options.warn);
     this.dialer = new Dialer(options);
     this.pauses = new RoundPauses(options);
-    this.endpoints = new Endpoints(options.endpoints, options.hasTlsOptions, options.runtime.random, () =>
+    const list = retriedList(options.endpoints, options.runtime.clock, options.warn);
+    this.endpoints = new Endpoints(list, options.hasTlsOptions, options.runtime.random, () =>
       this.onListChanged(),
     );
   }

@@ -39,3 +39,13 @@ export function isEncrypted(endpoint: string, hasTlsOptions: boolean): boolean {
   const { scheme } = parseEndpoint(endpoint);
   return scheme === undefined ? hasTlsOptions : scheme === 'https';
 }
+
+/** False for an address that this client cannot dial, such as a unix socket, which members may advertise. */
+export function isAddress(endpoint: string): boolean {
+  try {
+    parseEndpoint(endpoint);
+    return true;
+  } catch {
+    return false;
+  }
+}

@@ -1,6 +1,6 @@
 import { BehaviorSubject, isObservable, type Observable, type Subscription } from 'rxjs';
 import { InvalidArgumentError } from '../../base/errors.js';
-import { isEncrypted, parseEndpoint } from './endpoint.js';
+import { isAddress, isEncrypted, parseEndpoint } from './endpoint.js';
 import { FallbackMembers } from './fallback-members.js';
 
 /** The member list of the cluster. */
@@ -165,14 +165,4 @@ function checked(list: readonly string[]): readonly string[] {
   }
   for (const endpoint of list) parseEndpoint(endpoint);
   return [...new Set(list)];
-}
-
-/** Drops addresses that this client cannot dial, such as unix sockets, which members may advertise. */
-function isAddress(endpoint: string): boolean {
-  try {
-    parseEndpoint(endpoint);
-    return true;
-  } catch {
-    return false;
-  }
 }
