@@ -16,6 +16,8 @@ const isFull = process.env['CONCLAVE_FULL'] === '1';
 const simulationMs = (isFull ? 10 : 1) * 3_600_000;
 
 delete process.env['CONCLAVE_CONTEXT'];
+// In any other zone, a daily job needs the option `timeZone`.
+process.env['TZ'] = 'UTC';
 
 /** Vitest starts large files first. A small file that takes minutes would finish alone, so it has a comment with `@slow`. */
 class LongSpecsFirst extends BaseSequencer {

@@ -58,7 +58,7 @@ class Work implements OnApplicationBootstrap {
     tell({ kind: 'deposed', how });
   }
 
-  @LeaderOnly('work')
+  @LeaderOnly('work', { onFollower: 'skip' })
   async lead(@LeaderSignal() signal?: AbortSignal): Promise<void> {
     tell({ kind: 'leading' });
     await new Promise((resolve) => signal?.addEventListener('abort', resolve));

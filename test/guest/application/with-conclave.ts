@@ -116,7 +116,7 @@ export const integration: Integration = {
   CronOnce: (expression) => CronOnce(expression, { name: `${setup.id}-cleanup` }) as MethodDecorator,
   LeaderCron: (expression) =>
     LeaderCron(expression, { name: `${setup.id}-invoices`, election }) as MethodDecorator,
-  LeaderOnly: () => LeaderOnly(election) as MethodDecorator,
+  LeaderOnly: () => LeaderOnly(election, { onFollower: 'skip' }) as MethodDecorator,
   OnElected: () => OnElected(election) as MethodDecorator,
   OnDeposed: () => OnDeposed(election) as MethodDecorator,
   elected: () => reached('elected'),

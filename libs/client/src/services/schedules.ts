@@ -108,7 +108,12 @@ export class Schedules {
       ),
       context: { ...context, clock: context.time.delayed(context.clock) },
       source: sourceOf(name, options, support.configuration),
-      markRunning: waitForCompletion ? (ttl) => this.markRunning(name, { ...scoping, ttl }) : undefined,
+      markers: waitForCompletion
+        ? {
+            mark: (ttl) => this.markRunning(name, { ...scoping, ttl }),
+            revoke: (id) => context.leases.revoke(id),
+          }
+        : undefined,
       open: (own) => support.open(name, scoping, own),
     });
   }

@@ -5,6 +5,7 @@ import { type Leadership } from '../../concurrency/elections/leadership.js';
 import { LiveLeadership, performAsLeader } from '../../concurrency/elections/live-leadership.js';
 import { namesOf } from '../../base/unknown-options.js';
 import { OuterElections } from '../locks/outer-elections.js';
+import { FollowerDefault } from '../methods/follower-default.js';
 import { type MarkedParameters } from '../methods/marked-parameters.js';
 import {
   type AsyncMethod,
@@ -32,7 +33,8 @@ export interface FollowerContext {
 export interface LeaderOnlyOptions {
   /**
    * On a follower, `skip` returns undefined and `throw` rejects with `NotLeaderError`. A function is called
-   * instead, with the same `this`. Default: `skip`.
+   * instead, with the same `this`. Any method other than a route or a scheduled one needs this option. Default: 503 for a
+   * route, and `skip` with `@Cron`, `@Interval` or `@Timeout`.
    */
   readonly onFollower?: 'skip' | 'throw' | ((context: FollowerContext) => unknown);
   /** The name of the connection; default `default`. */
@@ -60,18 +62,21 @@ const optionNames = namesOf<LeaderOnlyOptions>()({ onFollower: true, connection:
  * covers an Observable that the method resolves to, until it ends. While a leader resigns, the method runs only when
  * the leader's unfinished work calls it.
  *
+ * On a follower, a route responds with 503, and a method with `@Cron`, `@Interval` or `@Timeout` is skipped. Any other
+ * method needs `onFollower`, or the application fails to start.
+ *
  * @throws InvalidArgumentError, when the class is declared, for a method that does not return a promise.
  */
 export function LeaderOnly(
   election: string,
-  options: LeaderOnlyOptions & {
-    readonly onFollower: Exclude<LeaderOnlyOptions['onFollower'], 'skip' | undefined>;
+  options?: LeaderOnlyOptions & {
+    readonly onFollower?: Exclude<LeaderOnlyOptions['onFollower'], 'skip' | undefined>;
   },
 ): Decorated;
 export function LeaderOnly(election: string, options?: LeaderOnlyOptions): DecoratedSkippable;
 export function LeaderOnly(election: string, options: LeaderOnlyOptions = {}): Decorated {
   checkOptions('@LeaderOnly', options, optionNames);
-  const { onFollower = 'skip', connection } = options;
+  const { onFollower, connection } = options;
   return (target, key, descriptor) => {
     const guarded = withConnections(connection, async (call, connections, site) => {
       const { roles, work } = applicationOf(connections);
@@ -86,14 +91,19 @@ export function LeaderOnly(election: string, options: LeaderOnlyOptions = {}): D
         );
       }
       if (onFollower === 'skip') return undefined;
-      if (onFollower !== 'throw')
+      if (typeof onFollower === 'function')
         return onFollower.call(call.instance, { election, leader, args: call.args });
-      throw new NotLeaderError(
+      const error = new NotLeaderError(
         `${site.title} is for the leader of '${election}', and this process does not lead`,
         leader,
       );
+      if (byDefault === undefined) throw error;
+      return byDefault.apply(call.instance, error);
     });
-    joinElection({ election, connection }, wrapMethod('@LeaderOnly', target, key, descriptor, guarded));
+    const method = wrapMethod('@LeaderOnly', target, key, descriptor, guarded);
+    const byDefault: FollowerDefault | undefined =
+      onFollower === undefined ? new FollowerDefault(target, key, method) : undefined;
+    joinElection({ election, connection }, method);
     OuterElections.add(election, target, key);
   };
 }

@@ -46,7 +46,7 @@ class Worker {
     await this.downWaitsFor;
   }
 
-  @LeaderOnly('billing')
+  @LeaderOnly('billing', { onFollower: 'skip' })
   async rebuild(@LeaderSignal() signal?: AbortSignal): Promise<string | undefined> {
     this.signal = signal;
     await this.runWaitsFor;
@@ -136,7 +136,7 @@ describe('a leader that drains', () => {
       this.inTimer = AsyncLocalStorage.snapshot();
     }
 
-    @LeaderOnly('outbox')
+    @LeaderOnly('outbox', { onFollower: 'skip' })
     async run<T>(work: () => T | Promise<T>): Promise<T | undefined> {
       return work();
     }
@@ -258,7 +258,7 @@ describe('an election that decorators name', () => {
 
   it('needs a connection that is there', async () => {
     class Elsewhere {
-      @LeaderOnly('x', { connection: 'other' })
+      @LeaderOnly('x', { connection: 'other', onFollower: 'skip' })
       async run(): Promise<void> {}
     }
     const module = await world.compile({ providers: [Elsewhere] });

@@ -23,7 +23,7 @@ class Worker {
     await work['@OnDeposed'];
   }
 
-  @LeaderOnly('billing')
+  @LeaderOnly('billing', { onFollower: 'skip' })
   async lead(): Promise<void> {
     await work['@LeaderOnly'];
   }

@@ -9,7 +9,7 @@ import { WithLock } from './with-lock.js';
 class Indexer {
   runs = 0;
 
-  @LeaderOnly('indexer')
+  @LeaderOnly('indexer', { onFollower: 'skip' })
   @WithLock('index')
   async rebuild(): Promise<number | undefined> {
     return Promise.resolve((this.runs += 1));

@@ -18,7 +18,7 @@ class Worker {
     return Promise.resolve(signal);
   }
 
-  @LeaderOnly('billing')
+  @LeaderOnly('billing', { onFollower: 'skip' })
   async leading(@LeaderSignal() signal?: AbortSignal): Promise<AbortSignal | undefined> {
     return Promise.resolve(signal);
   }

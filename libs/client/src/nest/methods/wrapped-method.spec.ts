@@ -1,7 +1,7 @@
 import { Injectable, Scope, type Type } from '@nestjs/common';
 import { ScheduleModule } from '@nestjs/schedule';
 import { type TestingModule } from '@nestjs/testing';
-import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { configClass } from '../../config/model/config-class.js';
 import { OnConfigChange } from '../config/on-config-change.js';
 import { RolloutHealthCheck } from '../health/rollout-health-check.js';
@@ -13,6 +13,7 @@ import { CronOnce } from '../schedules/cron-once.js';
 import { LeaderCron } from '../schedules/leader-cron.js';
 import { applicationOf } from '../shutdown/application.js';
 import { HeldLock, StopSignal } from './marked-parameters.js';
+import { decorated } from './testing/decorated.js';
 import { NestWorld } from './testing/nest-world.js';
 import { copyMetadata } from './wrapped-method.js';
 
@@ -59,16 +60,7 @@ function Bound(_target: object, _key: string, { value }: PropertyDescriptor): Pr
 
 /** @param decorators from top to bottom. */
 function providerWith(...decorators: readonly unknown[]): Type<{ work(): Promise<void> }> {
-  class Worker {
-    async work(): Promise<void> {
-      calls.push('work');
-    }
-  }
-  const { prototype } = Worker;
-  const descriptor = Object.getOwnPropertyDescriptor(prototype, 'work');
-  const decorated = Reflect.decorate(decorators as MethodDecorator[], prototype, 'work', descriptor);
-  Object.defineProperty(prototype, 'work', decorated);
-  return Worker;
+  return decorated(() => void calls.push('work'), ...decorators);
 }
 
 /** Starts an application, and lets 03:00 pass. */
@@ -136,13 +128,11 @@ describe.for([
   ['@CronOnce', () => CronOnce('0 3 * * *', { name: 'bills', timeZone: 'UTC' })],
   ['@LeaderCron', () => LeaderCron('0 3 * * *', { election: 'billing', timeZone: 'UTC' })],
 ] as const)('the timer of %s', ([, ours]) => {
-  it('does not run a property that overrides the method', async () => {
+  it('fails the start if a property overrides the method', async () => {
     class Override extends providerWith(ours()) {
       override work = async (): Promise<void> => void calls.push('override');
     }
-    await run(Override);
-    expect(calls).toEqual([]);
-    expect(world.logs.has('Override.work is not scheduled')).toBe(true);
+    await expect(run(Override)).rejects.toThrow('the job Override.work would never run, because a property');
   });
 
   it('runs a method that the constructor has bound', async () => {
@@ -156,18 +146,22 @@ describe.for([
     expect(calls).toEqual(['work']);
   });
 
-  it('names an accessor as the cause, and not the version of the scheduler', async () => {
-    const emitWarning = vi.spyOn(process, 'emitWarning');
-    onTestFinished(() => emitWarning.mockRestore());
-    await run(providerWith(Bound, ours()));
-    expect(world.logs.has('Worker.work is not scheduled', 'accessor')).toBe(true);
-    expect(emitWarning).not.toHaveBeenCalled();
+  it('fails the start behind an accessor', async () => {
+    await expect(run(providerWith(Bound, ours()))).rejects.toThrow(
+      /the job Worker.work would never run.*accessor/,
+    );
   });
 });
 
 describe('the registrations of a method', () => {
   it('include those on both sides of a wrapper', async () => {
-    const application = await run(providerWith(LeaderOnly('upper'), Traced, LeaderOnly('lower')));
+    const application = await run(
+      providerWith(
+        LeaderOnly('upper', { onFollower: 'skip' }),
+        Traced,
+        LeaderOnly('lower', { onFollower: 'skip' }),
+      ),
+    );
     const roles = applicationOf(application.get(Connections)).roles.all();
     expect(roles.filter((role) => role.leadership !== undefined).map((role) => role.election)).toEqual([
       'lower',

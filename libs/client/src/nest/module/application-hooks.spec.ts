@@ -211,19 +211,23 @@ describe('jobs and elections', () => {
     @LeaderCron('0 0 1 1 *', { election: 'cleanup' })
     async clean(): Promise<void> {}
 
-    @LeaderOnly('outbox')
+    @LeaderOnly('outbox', { onFollower: 'skip' })
     async flush(): Promise<void> {}
   }
 
-  it('cause one warning each in a lazy module, where locks work', async () => {
+  it('cause one warning for an election in a lazy module, where locks work', async () => {
+    class Outbox {
+      @LeaderOnly('outbox', { onFollower: 'skip' })
+      async flush(): Promise<void> {}
+    }
     const loader = (await world.start({})).get(LazyModuleLoader);
-    const Lazy = moduleOf({ providers: [Reports, Orders] });
+    const Lazy = moduleOf({ providers: [Outbox, Orders] });
     await loader.load(() => Lazy);
     expect(await (await loader.load(() => Lazy)).get(Orders).work()).toContain('orders');
     const warned = world.logs.lines.flatMap(
-      (line) => /(\S+) is in a lazy module.*move Reports/.exec(line)?.[1] ?? [],
+      (line) => /(\S+) is in a lazy module.*move Outbox/.exec(line)?.[1] ?? [],
     );
-    expect(warned).toEqual(['Reports.send', 'Reports.clean', 'Reports.flush']);
+    expect(warned).toEqual(['Outbox.flush']);
   });
 
   it.each([

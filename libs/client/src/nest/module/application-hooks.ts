@@ -105,10 +105,11 @@ export class ApplicationHooks
     });
   }
 
-  private async load(proceed: Proceed): Promise<void> {
+  private async load(proceed: () => Promise<ModuleRef>): Promise<ModuleRef> {
     this.connections.lifecycle.isCreated = true;
-    await proceed();
-    if (this.isExplored) this.explorer.bindLazyModules();
+    const loaded = await proceed();
+    if (this.isExplored) this.explorer.bindLazyModules(loaded);
+    return loaded;
   }
 
   close(proceed: Proceed): Promise<void> {

@@ -1,6 +1,8 @@
-import { DiscoveryService, type ModulesContainer } from '@nestjs/core';
+import { DiscoveryService, type ModuleRef, type ModulesContainer } from '@nestjs/core';
 import { InvalidArgumentError } from '../../base/errors.js';
 import { declaredMethods, metadataOf } from '../methods/declared-methods.js';
+import { lazyModulesOf } from '../methods/lazy-modules.js';
+import { checkMethods } from '../methods/method-checks.js';
 import { bindInstance } from './application-registry.js';
 import { type Connections } from './connections.js';
 import { logger } from './logger.js';
@@ -65,6 +67,7 @@ export class ConclaveExplorer {
   bindAll(): void {
     this.startupModules = new Set(this.modules.values());
     releaseSingletons(wrappersOf(this.modules));
+    checkMethods(this.wrappers(), { isLazy: false });
     for (const wrapper of this.wrappers()) {
       if (!wrapper.isDependencyTreeStatic()) this.refuse(wrapper);
       else for (const [feature, target] of this.newTargets(wrapper)) feature.bind(target);
@@ -80,11 +83,13 @@ export class ConclaveExplorer {
     lifecycle.onUp(() => readers.endStartup());
   }
 
-  /** Call it after each lazy load. */
-  bindLazyModules(): void {
-    const lazy = [...this.modules.values()]
-      .filter((module) => !this.startupModules.has(module))
-      .flatMap(({ providers }) => [...providers.values()]);
+  /** Call it after each lazy load, with its result. An error fails the load. */
+  bindLazyModules(loaded: ModuleRef): void {
+    const modules = lazyModulesOf(loaded, this.modules, this.startupModules);
+    const lazy = modules.flatMap(({ providers }) => [...providers.values()]);
+    checkMethods([...lazy, ...modules.flatMap(({ controllers }) => [...controllers.values()])], {
+      isLazy: true,
+    });
     bindScopedInstances(lazy, this.connections);
     releaseSingletons(lazy);
     for (const [feature, target] of lazy.flatMap((wrapper) => this.newTargets(wrapper))) {
@@ -99,7 +104,7 @@ export class ConclaveExplorer {
     if (this.warned.has(title)) return;
     this.warned.add(title);
     logger.warn(
-      `${title} is in a lazy module, for which Nest calls no hooks, so its handler, election or job has not been started; move ${name} to a module that is imported at startup`,
+      `${title} is in a lazy module, for which Nest calls no hooks, so its handler or election has not been started; move ${name} to a module that is imported at startup`,
     );
   }
 

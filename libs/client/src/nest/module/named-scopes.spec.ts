@@ -31,7 +31,7 @@ class Billing {
     return queues();
   }
 
-  @LeaderOnly('jobs')
+  @LeaderOnly('jobs', { onFollower: 'skip' })
   async lead(): Promise<void> {}
 
   @CronOnce('0 3 1 1 *', { name: 'yearly', scope: 'global', disabled: true })

@@ -1,5 +1,6 @@
 import {
   LazyModuleLoader,
+  type ModuleRef,
   type ModulesContainer,
   NestApplication,
   NestApplicationContext,
@@ -54,13 +55,16 @@ export function modulesOf(context: object): ModulesContainer | undefined {
 }
 
 /** Runs a step in place of `load` of one application's loader. A test's replacement is left alone. */
-export function wrapLazyLoads(loader: LazyModuleLoader, step: (proceed: Proceed) => Promise<void>): void {
+export function wrapLazyLoads(
+  loader: LazyModuleLoader,
+  step: (proceed: () => Promise<ModuleRef>) => Promise<ModuleRef>,
+): void {
   if (!(loader instanceof LazyModuleLoader)) return;
   // Another copy of the SDK can have wrapped it.
   const inner = Object.hasOwn(loader, 'load')
     ? { load: loader.load.bind(loader) }
     : LazyModuleLoader.prototype;
-  loader.load = (...args) => around(step, () => inner.load.apply(loader, args));
+  loader.load = (...args) => step(() => inner.load.apply(loader, args));
 }
 
 /**

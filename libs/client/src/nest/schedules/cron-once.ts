@@ -13,9 +13,10 @@ import { declareAtStartup } from '../module/declared-names.js';
 import { scopeOptionsIn } from '../module/named-scopes.js';
 import { checkOptions } from '../module/option-checks.js';
 import { applicationOf } from '../shutdown/application.js';
-import { cronNames, type CronOptions, scheduleMethod } from './cron-options.js';
+import { cronNames, type CronOptions, requireZone } from './cron-options.js';
 import { addJob } from './job-feature.js';
 import { OnceJob, type OnceSettings, onceTimers } from './once-job.js';
+import { scheduleMethod } from './scheduled-method.js';
 import { logFailure } from '../methods/log-failure.js';
 
 export interface CronOnceOptions extends CronOptions, MigrationOptions {
@@ -147,7 +148,8 @@ export function CronOnce(
     const method = wrapMethod('@CronOnce', target, key, descriptor, claimed);
     addJob(method, {
       name: cron.name,
-      prepare: (connections) => OnceJob.check(settings, connections),
+      prepare: (connections) =>
+        isConfigured ? OnceJob.checkConfigured(settings, connections) : requireZone(cron.name, source, cron),
       open: (connections) => new OnceJob(settings, connections),
       timers: (connections) => onceTimers(settings, connections),
     });

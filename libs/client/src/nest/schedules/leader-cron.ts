@@ -12,10 +12,11 @@ import { type Connections } from '../module/connections.js';
 import { registerFeature } from '../module/explorer.js';
 import { clockOf } from '../module/started-client.js';
 import { applicationOf } from '../shutdown/application.js';
-import { cronNames, type CronOptions, scheduleMethod } from './cron-options.js';
+import { cronNames, type CronOptions, requireZone } from './cron-options.js';
 import { DuplicateTicks } from './duplicate-ticks.js';
 import { addJob } from './job-feature.js';
 import { LeaderJob, leaderTimers } from './leader-job.js';
+import { scheduleMethod } from './scheduled-method.js';
 import { checkOptions, rejectStandardDecorator } from '../module/option-checks.js';
 
 export interface LeaderCronOptions extends CronOptions {
@@ -84,6 +85,7 @@ export function LeaderCron(expression: string, options: LeaderCronOptions) {
     setOnMethod(ticksKey, ticks, method);
     addJob(method, {
       name,
+      prepare: () => requireZone(name, expression, cron),
       open: (connections) => new LeaderJob(settings, connections),
       timers: (connections) => leaderTimers(settings, connections),
     });

@@ -2,6 +2,7 @@ import { withRunLimit } from '../../services/jobs/run-limit.js';
 import { stepsOf } from '../../base/application-phase.js';
 import { InvalidArgumentError } from '../../base/errors.js';
 import { type Clock, dateAt } from '../../base/runtime.js';
+import { snapshotOf } from '../../base/snapshot-of.js';
 import { type StoreTime, storeTimeOf } from '../../base/store-time.js';
 import { type MigrationOptions } from '../../concurrency/claims/scopes.js';
 import { type ConfigClassRef } from '../../config/model/config-class.js';
@@ -21,7 +22,8 @@ import { logger } from '../module/logger.js';
 import { clockOf } from '../module/started-client.js';
 import { defaultConnection } from '../module/tokens.js';
 import { type Application, applicationOf } from '../shutdown/application.js';
-import { type CronOptions } from './cron-options.js';
+import { ConfiguredTimer } from './configured-timer.js';
+import { type CronOptions, requireZone } from './cron-options.js';
 import { isStarted, type RecordedJob, timerSource, toLogger } from './recorded-job.js';
 import { type JobTimers } from './scheduled-jobs.js';
 import { dropRepeatedTicks, observeStops, pausedUntil } from './timer-observer.js';
@@ -48,9 +50,18 @@ export class OnceJob implements RecordedJob {
   readonly ledger: JobLedger | undefined;
   private readonly runner: JobRunner;
 
-  /** @throws InvalidArgumentError when the job cannot get its schedule. */
-  static check(settings: OnceSettings, connections: Connections): void {
-    if (settings.configured !== undefined) refOf(settings, settings.configured.configClass, connections);
+  /** @throws InvalidArgumentError when the job cannot get its schedule from configuration, or that lacks a time zone. */
+  static checkConfigured(settings: OnceSettings, connections: Connections): void {
+    const { configClass, schedule } = settings.configured!;
+    const config = snapshotOf(refOf(settings, configClass, connections));
+    let current: CronSchedule;
+    try {
+      current = { ...schedule(config) };
+    } catch {
+      // Opening the job reports this error, without the secrets that its message may contain.
+      return;
+    }
+    requireZone(settings.name, current.expression, current);
   }
 
   /** Why this process claims no runs. */
@@ -67,7 +78,7 @@ export class OnceJob implements RecordedJob {
   ) {
     const { name, ttlMs, catchUpMs, scoping, connection, configured } = settings;
     const { jobs, work } = (this.application = applicationOf(connections));
-    const { schedules } = connections.client(connection);
+    const { schedules, leases } = connections.client(connection);
     const support = jobSupportOf(schedules);
     const timer = timerSource(() => jobs.timerOf(name), settings);
     const config = configured && refOf(settings, configured.configClass, connections);
@@ -86,7 +97,7 @@ export class OnceJob implements RecordedJob {
         isActive: () =>
           jobs.isOpen &&
           OnceJob.obstacle(settings, connections) === undefined &&
-          (config ? settings.disabled !== true : isStarted(jobs.findTimer(name))),
+          (config ? this.configuredTimer?.isStoppedByApplication === false : isStarted(jobs.findTimer(name))),
         startsLater: settings.disabled === true || (settings.initialDelay ?? 0) > 0,
         pausedUntil: () => pausedUntil(jobs.findTimer(name)),
         onOccasion: (occasion) => jobs.runFor(name, occasion),
@@ -94,11 +105,16 @@ export class OnceJob implements RecordedJob {
       },
       clock,
     );
+    // A stopped instance stores no schedule, so the job may not have one yet.
+    if (this.configuredTimer !== undefined) this.configuredTimer.onResume = () => void this.ledger?.review();
     this.runner = new JobRunner({
-      ...{ name, ttlMs, clock: this.clock, stopping: work.stopping, log: toLogger },
+      ...{ name, ttlMs, catchUpMs, clock: this.clock, stopping: work.stopping, log: toLogger },
       ledger: this.ledger ?? { claim: (occasion) => unrecordedClaim(schedules, settings, occasion) },
-      markRunning: settings.waitForCompletion
-        ? (ttl) => schedules.markRunning(name, { ...scoping, ttl })
+      markers: settings.waitForCompletion
+        ? {
+            mark: (ttl) => schedules.markRunning(name, { ...scoping, ttl }),
+            revoke: (id) => leases.revoke(id),
+          }
         : undefined,
       count: (outcome) => jobs.count(name, outcome),
     });
@@ -127,14 +143,17 @@ export class OnceJob implements RecordedJob {
     return work.track(this.runner.run(occasion, limited), `the job '${name}'`);
   }
 
+  private get configuredTimer(): ConfiguredTimer | undefined {
+    return ConfiguredTimer.of(this.application.jobs.findTimer(this.settings.name));
+  }
+
   private follow(times: Timetable): void {
     const { expression, timeZone, isEnabled } = times.schedule;
-    const timer = this.application.jobs.findTimer(this.settings.name);
-    if (timer === undefined || this.settings.disabled === true) return;
-    void timer.stop();
-    if (times.after(this.clock.wall()) === undefined) return;
-    timer.setTime(new this.source.parser(expression, timeZone));
-    if (isEnabled) timer.start();
+    const hasTimes = times.after(this.clock.wall()) !== undefined;
+    this.configuredTimer?.follow(
+      hasTimes ? new this.source.parser(expression, timeZone) : undefined,
+      isEnabled,
+    );
   }
 }
 
@@ -150,6 +169,7 @@ export function onceTimers(
       const clock = clockOf(connections.options(connection));
       observeStops(timer, storeTimeOf(connections.client(connection))?.delayed(clock) ?? clock, disabled);
       dropRepeatedTicks(timer, clock);
+      if (configured !== undefined) ConfiguredTimer.control(timer, disabled);
     },
   };
 }

@@ -1,6 +1,7 @@
 import { type JobLog } from '../../services/jobs/job-context.js';
 import { type JobLedger } from '../../services/jobs/job-ledger.js';
-import { machineZone, type ScheduleSource } from '../../services/jobs/schedule-source.js';
+import { type ScheduleSource } from '../../services/jobs/schedule-source.js';
+import { machineZone } from '../../services/jobs/time-zones.js';
 import { type CronParser, Timetable } from '../../services/jobs/timetable.js';
 import { logFailure } from '../methods/log-failure.js';
 import { logger } from '../module/logger.js';

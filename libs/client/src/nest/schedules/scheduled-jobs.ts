@@ -46,8 +46,6 @@ export interface Job extends JobTimers {
   /** `Class.method`. */
   readonly title: string;
   readonly name: string;
-  /** False if the application has hidden the method from the scheduler. */
-  readonly isSchedulable: boolean;
   readonly run: () => Promise<unknown>;
   readonly open: () => RecordedJob;
 }
@@ -274,10 +272,6 @@ export class ScheduledJobs {
     }
     if (timers.length > 0)
       checkPrivateParts(scheduler, ['the calls of addCronJob'], 'jobs can run before the application is up');
-    else if (!job.isSchedulable)
-      logger.warn(
-        `${job.title} is not scheduled, because an accessor or a property has replaced the method; keep it a plain method`,
-      );
     else if (isRecentScheduler())
       checkPrivateParts(scheduler, [`the timer of ${job.title}`], 'that job has no record, and may not run');
   }

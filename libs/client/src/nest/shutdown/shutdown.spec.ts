@@ -62,7 +62,7 @@ class Worker implements OnModuleDestroy, BeforeApplicationShutdown, OnApplicatio
     await Promise.resolve(told.push('flushed'));
   }
 
-  @LeaderOnly('e')
+  @LeaderOnly('e', { onFollower: 'skip' })
   async lead(@LeaderSignal() signal?: AbortSignal): Promise<void> {
     await untilToldTo(signal, 'leading', 2_000);
     told.push(`the leadership is held: ${this.leadership?.isHeld()}`);

@@ -2,6 +2,7 @@ import { type Clock, dateAt } from '../../base/runtime.js';
 import { type Lease } from '../../lease/lease.js';
 import { type JobLog } from './job-context.js';
 import { type EndRun, type JobLedger, type Occasion } from './job-ledger.js';
+import { type MarkerStore, RunMarkers } from './run-markers.js';
 
 /** What has become of a scheduled time in this process. */
 export type RunOutcome =
@@ -31,37 +32,39 @@ export interface JobRun {
 export interface RunnerParts {
   readonly name: string;
   readonly ttlMs: number;
+  readonly catchUpMs: number | undefined;
   readonly clock: Clock;
-  readonly ledger: Pick<JobLedger, 'claim'> & { readonly clock?: Clock };
+  readonly ledger: Pick<JobLedger, 'claim'> & Partial<Pick<JobLedger, 'clock' | 'times'>>;
   /** Present for a job with `waitForCompletion`. */
-  readonly markRunning: ((ttlMs: number) => Promise<Lease | null>) | undefined;
+  readonly markers: MarkerStore | undefined;
   readonly stopping: AbortSignal;
   readonly log: JobLog;
   readonly count: (outcome: RunOutcome) => void;
 }
-
-/** A running marker must survive a failover of the store, even if claims are short-lived. */
-const markerTtlMinMs = 15_000;
 
 /** Claims the runs of one job, and calls its function for those that it wins. */
 export class JobRunner {
   private isRunning = false;
   /** The newest time that an outage has prevented. */
   private unavailableAt: number | undefined;
+  private readonly markers: RunMarkers | undefined;
 
-  constructor(private readonly parts: RunnerParts) {}
+  constructor(private readonly parts: RunnerParts) {
+    this.markers = parts.markers && new RunMarkers(parts.markers, parts.clock, parts.ttlMs);
+  }
 
   /** Settles like the function, or resolves to undefined if this instance does not call it. */
   async run(occasion: Occasion, work: (run: JobRun) => Promise<unknown>): Promise<unknown> {
-    const { markRunning, stopping, count } = this.parts;
+    const { stopping, count } = this.parts;
+    const { markers } = this;
     const end = await this.claim(occasion);
     if (end === undefined) return undefined;
     const call = (signal: AbortSignal): Promise<unknown> =>
       recorded(() => work({ dueAt: dateAt(occasion.at), signal }), end, count);
-    if (markRunning === undefined) return call(stopping);
+    if (markers === undefined) return call(stopping);
     // The marker follows the claim, so that a skipped time is also skipped by late instances.
-    const marker = await this.mark(markRunning, occasion);
-    if (typeof marker !== 'string') return this.runExclusively(marker, call);
+    const marker = await this.mark(markers, occasion);
+    if (typeof marker !== 'string') return this.runExclusively(markers, marker, call);
     if (marker === 'busy') count(marker);
     return end(marker === 'busy' ? 'skipped' : 'missed');
   }
@@ -85,6 +88,7 @@ export class JobRunner {
   }
 
   private async runExclusively(
+    markers: RunMarkers,
     marker: Lease,
     call: (stop: AbortSignal) => Promise<unknown>,
   ): Promise<unknown> {
@@ -103,15 +107,12 @@ export class JobRunner {
     } finally {
       this.isRunning = false;
       marker.signal.removeEventListener('abort', onLoss);
-      await marker.revoke();
+      await markers.remove(marker);
     }
   }
 
-  private async mark(
-    markRunning: (ttlMs: number) => Promise<Lease | null>,
-    occasion: Occasion,
-  ): Promise<Lease | 'busy' | 'unavailable'> {
-    const { log } = this.parts;
+  private async mark(markers: RunMarkers, occasion: Occasion): Promise<Lease | 'busy' | 'missed'> {
+    const { log, stopping } = this.parts;
     const skipped = `${this.title()} was skipped`;
     if (this.isRunning) {
       log(
@@ -120,19 +121,30 @@ export class JobRunner {
       );
       return 'busy';
     }
-    const ttlMs = Math.max(this.parts.ttlMs, markerTtlMinMs);
     try {
-      const marker = await markRunning(ttlMs);
-      if (marker !== null) return marker;
+      const marker = await (this.isCatchingUp(occasion)
+        ? markers.setAfterExpiry(() => this.isNewest(occasion), stopping)
+        : markers.set());
+      if (marker !== null) return marker ?? 'missed';
       log(
         'warn',
-        `${skipped}: an earlier run is still marked as running; if its instance has stopped, the marker expires within ${ttlMs / 1_000} s`,
+        `${skipped}: an earlier run is still marked as running; if its instance has stopped, the marker expires within ${markers.ttlMs / 1_000} s`,
       );
       return 'busy';
     } catch (error) {
       this.reportOutage(occasion, 'it could not be marked as running', error);
-      return 'unavailable';
+      return 'missed';
     }
+  }
+
+  /** A late run after an outage counts too, because a time that it skips is not caught up. */
+  private isCatchingUp({ at, trigger }: Occasion): boolean {
+    return this.parts.catchUpMs !== undefined && (trigger === 'catch-up' || at === this.unavailableAt);
+  }
+
+  private isNewest({ at }: Occasion): boolean {
+    const { ledger, clock } = this.parts;
+    return (ledger.times?.after(at) ?? Infinity) > (ledger.clock ?? clock).wall();
   }
 
   /** The ledger retries a time, and only its first failure is logged and counted. */

@@ -6,7 +6,7 @@ import { toConclaveError } from '../../base/error-mapping.js';
 import { TransportError } from '../../base/transport.js';
 import { FakeWorld } from '../../testing/fake-client.js';
 import { type JobRun } from './job-runner.js';
-import { machineZone } from './schedule-source.js';
+import { machineZone } from './time-zones.js';
 import { type JobOptions } from './timed-job.js';
 
 const minute = 60_000;
@@ -468,6 +468,51 @@ describe('catchUp', () => {
     expect(runs).toEqual(['00:15']);
     expect(await history()).toEqual(['missed 00:05-00:10 x2', 'succeeded 00:15 catch-up']);
     expect(warnings()).toContain('missed 3 runs');
+  });
+
+  describe('with waitForCompletion', () => {
+    const options = { catchUp, waitForCompletion: true } as const;
+
+    /** The run of 00:05 ends during an outage, and the restarted store still has its marker at 00:11. */
+    async function loseTheEndOfARun() {
+      const first = await start(options);
+      work = () => new Promise<void>((resolve) => world.clock.setTimer(1_000, resolve));
+      await pass(4);
+      world.store.partition();
+      // Like a restart of the store, each election gives the marker its full TTL again.
+      for (let step = 0; step < 12; step += 1) {
+        await pass(0.5);
+        world.store.moveLeader();
+      }
+      return first;
+    }
+
+    it("removes the marker of the instance's own ended run", async () => {
+      await loseTheEndOfARun();
+      world.store.heal();
+      await pass(0.5);
+      expect(await history()).toEqual(['succeeded 00:05', 'succeeded 00:10 catch-up']);
+    });
+
+    it("outwaits the marker of another instance's ended run", async () => {
+      const first = await loseTheEndOfARun();
+      first.kill();
+      world.store.heal();
+      await start(options);
+      await pass(0.5);
+      expect(runs).toEqual(['00:05']);
+      await pass(1);
+      expect([runs, (await history()).at(-1)]).toEqual([['00:05', '00:10'], 'succeeded 00:10 catch-up']);
+    });
+
+    it('skips the time while the marker is renewed', async () => {
+      await (await start(options)).client.close();
+      await pass(6);
+      await world.client().schedules.markRunning('sync');
+      await start(options);
+      await pass(2);
+      expect([runs, await history()]).toEqual([[], ['skipped 00:05']]);
+    });
   });
 
   it('runs a time that was due just before the start at once', async () => {

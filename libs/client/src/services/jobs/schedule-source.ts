@@ -2,6 +2,7 @@ import { type JobRecord, type JobSchedule } from '@conclave/config-model';
 import { InvalidArgumentError } from '../../base/errors.js';
 import { dateAt } from '../../base/runtime.js';
 import { type FollowedClass, type JobConfiguration } from './job-context.js';
+import { machineZone, missingZoneOf } from './time-zones.js';
 import { type CronParser, Timetable } from './timetable.js';
 import { snapshotOf } from '../../base/snapshot-of.js';
 
@@ -9,7 +10,7 @@ import { snapshotOf } from '../../base/snapshot-of.js';
 export interface CronSchedule {
   /** A cron expression with five or six fields. */
   readonly expression: string;
-  /** An IANA time zone. Set it if your machines' zones differ. Default: the machine's. */
+  /** An IANA time zone. An expression that names an hour or a day needs it, unless the machine uses UTC. Default: the machine's. */
   readonly timeZone?: string | undefined;
   /** Default: true. */
   readonly enabled?: boolean | undefined;
@@ -130,10 +131,6 @@ export function maySetSchedule(config: FollowedClass | undefined): boolean {
   return config === undefined || (!config.origin().isGray && config.shared().value !== undefined);
 }
 
-export function machineZone(): string {
-  return Intl.DateTimeFormat().resolvedOptions().timeZone;
-}
-
 function scheduleOf({ expression, timeZone = machineZone(), enabled = true }: CronSchedule): JobSchedule {
   return { expression, timeZone, isEnabled: enabled };
 }
@@ -145,7 +142,7 @@ function violationOf(name: string, Parser: CronParser, given: CronSchedule): str
     return `${invalid}: expression must be a string of up to 1,000 characters, and enabled true or false`;
   try {
     new Parser(expression, timeZone).getNextDateFrom(dateAt(0), timeZone);
-    return undefined;
+    return given.timeZone === undefined ? missingZoneOf(name, expression) : undefined;
   } catch (error) {
     const [reason] = String(error instanceof Error ? error.message : error).split('\n');
     return `${invalid} (${reason}); use a cron expression such as '0 3 * * *' and a time zone such as 'Europe/Berlin'`;

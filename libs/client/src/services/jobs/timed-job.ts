@@ -48,8 +48,7 @@ export function jobTimes({ ttl = '1m', catchUp }: Pick<JobOptions, 'ttl' | 'catc
   );
 }
 
-export interface TimedJobParts
-  extends Pick<RunnerParts, 'name' | 'markRunning'>, ReturnType<typeof jobTimes> {
+export interface TimedJobParts extends Pick<RunnerParts, 'name' | 'markers'>, ReturnType<typeof jobTimes> {
   readonly context: ServiceContext;
   readonly source: ScheduleSource;
   readonly work: (run: JobRun) => unknown;
