@@ -58,6 +58,7 @@ export default defineConfig({
       'test/wait-timeout.ts',
       'test/property-seed.ts',
       'test/byte-equality.ts',
+      'test/child-environment.ts',
       'test/real-io/setup.ts',
     ],
     projects: tiers.map((name) => ({

@@ -91,7 +91,7 @@ export class BehaviorFixture {
   }
 
   client(options: Partial<ClientOptions> = {}): ConclaveClient {
-    const config = options.config && { ...withoutRequests, ...options.config };
+    const config = options.config && { env: 'dev', ...withoutRequests, ...options.config };
     const client = createClient({ endpoints: [this.member.address], ...options, config });
     // A client that has lost its access would wait in vain for the release of its locks.
     this.cleanups.push(() => client.close({ drain: '200ms' }));

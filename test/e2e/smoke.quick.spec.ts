@@ -22,6 +22,7 @@ describe('a member with config center, CLI and SDK', () => {
     await fixture.members[0].waitForCenter();
     service = fixture.client(fixture.members, {
       requestTimeout: '30s',
+      scope: 'global',
       config: { app: 'shop', env: 'prod', cache: false, environment: {} },
     });
   });

@@ -5,7 +5,7 @@ import { runCommand } from '../e2e/server/command.js';
 import { freePorts, MemberProcess } from '../members/member-process.js';
 
 /** Every team has five passwords to hash. Trials by hand keep the default cost. */
-const specFlags = process.env['VITEST'] === undefined ? [] : ['--bcrypt-cost=4'];
+const specFlags = process.env['VITEST_POOL_ID'] === undefined ? [] : ['--bcrypt-cost=4'];
 
 /** Runs `conclave init` for members on free loopback ports. They are not started. */
 export async function initMembers(

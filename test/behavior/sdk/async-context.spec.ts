@@ -52,7 +52,7 @@ async function listen(
 
 it("runs each callback in its own request's context or in none", async () => {
   await release(1);
-  const [client, other] = [fixture.instance({ app: 'shop', env: 'dev' }), fixture.client()];
+  const [client, other] = [fixture.instance({ app: 'shop' }, { scope: 'global' }), fixture.client()];
   const busy = await other.locks.mutex('busy').acquire();
   const request = new AsyncLocalStorage<string>();
   const [due, leaks] = [new Map<string, number>(), new Set<string>()];

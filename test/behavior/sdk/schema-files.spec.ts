@@ -31,7 +31,7 @@ it.for<[string, string, Files]>([
     'main.mjs': `import { size } from './${schema}'; console.log(JSON.stringify([size, process.env.SIZE]));`,
   });
   const variables = {
-    CONCLAVE_URL: `conclave://${fixture.member.address}?app=${app}`,
+    CONCLAVE_URL: `conclave://${fixture.member.address}?env=dev&app=${app}`,
     CONCLAVE_SCHEMA: schema,
   };
   for (const size of ['10', '0']) {

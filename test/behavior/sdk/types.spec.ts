@@ -125,7 +125,9 @@ it('a config class gets the declared type', async () => {
     ConfigKey(name, { env: name })(Settings.prototype, name);
   }
   ConfigClass({ namespace: 'env' })(Settings);
-  const ref = await fixture.instance({ app: 'shop', overrideFile, environment }).config.ref(Settings);
+  const ref = await fixture
+    .instance({ app: 'shop', env: 'dev', overrideFile, environment })
+    .config.ref(Settings);
   expect({ ...ref.value }).toEqual(byName(cells, ({ value }) => value));
 });
 
@@ -149,7 +151,9 @@ it('a schema gets the stored value', async () => {
     properties: byName(cells, ({ name }) => ({ env: name })),
     schema: z.record(z.string(), z.unknown()),
   });
-  const ref = await fixture.instance({ app: 'shop', overrideFile, environment }).config.ref(Settings);
+  const ref = await fixture
+    .instance({ app: 'shop', env: 'dev', overrideFile, environment })
+    .config.ref(Settings);
   expect(ref.value).toEqual(byName(cells, ({ stored }) => stored));
 });
 
@@ -167,7 +171,14 @@ it.each([
   const imports = [
     ConfigModule.forRoot({ ignoreEnvFile: true, load: [() => startup] }),
     ConclaveModule.forRoot({
-      ...{ endpoints: [fixture.member.address], app: 'shop', overrideFile, cache: false, report: false },
+      ...{
+        endpoints: [fixture.member.address],
+        app: 'shop',
+        env: 'dev',
+        overrideFile,
+        cache: false,
+        report: false,
+      },
       start: { timeout: '60s' },
       configService: { namespaces: ['env'] },
       ...(isLive && { liveVariables: live.map(({ name }) => name) }),
@@ -190,7 +201,7 @@ it.each([
 ])(
   '%s delivers the text as it was typed, and reads no override file',
   async (_, words) => {
-    const CONCLAVE_URL = `conclave://${fixture.member.address}?app=shop`;
+    const CONCLAVE_URL = `conclave://${fixture.member.address}?env=dev&app=shop`;
     expect(await jsonOfNode(folder, [...words, 'print.js'], { ...environment, CONCLAVE_URL })).toMatchObject(
       byName(cells, (cell) => (overridden.includes(cell) ? 'before' : cell.text)),
     );

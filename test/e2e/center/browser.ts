@@ -35,7 +35,8 @@ const economical = [
 
 export function openBrowser(options: LaunchOptions = {}): Promise<Browser> {
   // Benchmarks need the defaults, and a full browser needs Playwright's feature lists.
-  const isEconomical = process.env['VITEST'] !== undefined && browserPath?.endsWith('-headless-shell');
+  const isEconomical =
+    process.env['VITEST_POOL_ID'] !== undefined && browserPath?.endsWith('-headless-shell');
   const args = [...quiet, ...(isEconomical ? economical : []), ...(options.args ?? [])];
   return chromium.launch({ executablePath: browserPath ?? '', ...options, args });
 }

@@ -133,8 +133,8 @@ it("shares a semaphore's limit with the SDK", async (test) => {
 describe('a busy lock', () => {
   const app = { app: 'shop', env: 'prod' };
   const names: [string, Partial<ClientOptions>][] = [
-    ['--wait=0', {}],
-    ['--key-prefix=shop/', { keyPrefix: 'shop/' }],
+    ['--scope=global --wait=0', {}],
+    ['--scope=global --key-prefix=shop/', { keyPrefix: 'shop/' }],
     ['--scope=app --env=prod --app=shop --key-prefix=unused/', { scope: 'app', config: app }],
     ['--scope=env', { scope: 'env', config: app }],
     ['--scope=app --app=shop --migrate-from=global --key-prefix=shop/', { keyPrefix: 'shop/' }],
@@ -152,7 +152,6 @@ describe('a busy lock', () => {
     );
     expect(await run.exitCode).toBe(75);
     expect(run.stderr).toContain(`is held by web-1 (token ${held.token}); the command was not started`);
-    expect(run.stderr.includes('warning: without --scope')).toBe(flags === '--wait=0');
   });
 
   it('is described by its key if the holder has no value', async () => {

@@ -254,7 +254,7 @@ describe.runIf(hasExample)('an application that has moved from .env', () => {
       });
     const variables = await worker({ CONCLAVE_URL: app.url, PORT: 7 }).json();
     expect(variables).toMatchObject({ DB_FILE: 'released.sqlite', PORT: '7' });
-    expect((await worker({}).exits(0)).output).toContain('CONCLAVE_URL is not set');
+    expect((await worker({}).exits(1)).output).toContain('CONCLAVE_URL is not set');
   });
 
   it('is one instance with ConclaveModule under conclave run --pass-credentials', async () => {

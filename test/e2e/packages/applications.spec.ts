@@ -49,7 +49,7 @@ describe('new applications outside of the repository', { timeout: 600_000 }, () 
 
     const running = new Command(['node', ...preload, 'dist/peer-application.js'], folder, {
       ...env,
-      CONCLAVE_URL: `conclave://${member.address}?app=${app}&env=dev`,
+      CONCLAVE_URL: `conclave://${member.address}?app=${app}&env=dev&scope=app`,
       CONCLAVE_START_TIMEOUT: '60s',
     });
     await running.prints(

@@ -16,7 +16,7 @@ const worker = `
   import { createClient } from '@conclave/client';
   import { firstValueFrom } from 'rxjs';
 
-  const client = createClient({ endpoints: [process.argv[2]], config: { app: 'shop', env: 'dev', cache: false } });
+  const client = createClient({ endpoints: [process.argv[2]], scope: 'app', config: { app: 'shop', env: 'dev', cache: false } });
   const { values } = await firstValueFrom(client.config.current$('billing'));
   console.log('pays in', values.get('currency'));
   await client.locks.mutex('invoices').run(async (lock) => console.log('holds the lock:', lock.isHeld()));

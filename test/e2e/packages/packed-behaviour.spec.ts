@@ -40,7 +40,7 @@ describe.each(formats)('the plain entry point, in %s', (_, type, load) => {
       ${load.replaceAll('@conclave/client', '@conclave/client/nest')}
       const main = async () => {
         const { NestFactory } = await import('@nestjs/core');
-        const module = client.ConclaveModule.forRoot({ endpoints: ['127.0.0.1:1'], app: 'shop', metrics: true });
+        const module = client.ConclaveModule.forRoot({ endpoints: ['127.0.0.1:1'], app: 'shop', env: 'dev', metrics: true });
         const started = NestFactory.createApplicationContext(module, { logger: false, abortOnError: false });
         console.log(JSON.stringify(await started.catch(({ message }) => message)));
       };
@@ -54,11 +54,11 @@ describe.each(formats)('the plain entry point, in %s', (_, type, load) => {
       ${load}
       const pinned = () => Promise.resolve({ entries: new Map([['billing', { format: 'yaml', content: 'limit: 7' }]]), source: 'test' });
       const config = {
-        app: 'shop', report: false, onWarning: () => undefined,
+        app: 'shop', env: 'dev', report: false,
         cache: { load: async () => undefined, save: async () => undefined, pinned },
       };
       const main = async () => {
-        const shop = client.createClient({ endpoints: ['127.0.0.1:1'], config });
+        const shop = client.createClient({ endpoints: ['127.0.0.1:1'], config, onWarning: () => undefined });
         const Billing = client.configClass({ name: 'Billing', namespace: 'billing', validate: (value) => ({ value }) });
         const { value } = await shop.config.ref(Billing);
         await shop.close();
@@ -115,7 +115,7 @@ describe('both formats in one process', () => {
   it('read each other’s config classes', () => {
     const code = `${both}
       const pinned = () => Promise.resolve({ entries: new Map([['billing', { format: 'json', content: { limit: 7 } }]]), source: 'test' });
-      const config = { app: 'shop', report: false, cache: { load: async () => undefined, save: async () => undefined, pinned } };
+      const config = { app: 'shop', env: 'dev', report: false, cache: { load: async () => undefined, save: async () => undefined, pinned } };
       const shop = esm.createClient({ endpoints: ['127.0.0.1:1'], config });
       const Billing = cjs.configClass({ name: 'Billing', namespace: 'billing', validate: (value) => ({ value }) });
       const { value } = await shop.config.ref(Billing);

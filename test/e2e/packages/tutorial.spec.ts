@@ -70,13 +70,14 @@ describe.runIf(hasServers)('the application of the tutorial (install postgresql 
     expect(await reports()).toEqual([]);
 
     const withoutPreload = await app.shell('node_modules/.bin/jest test/unchanged').exits(0);
-    expect(withoutPreload.output).toContain('this test connects through CONCLAVE_URL');
+    expect(withoutPreload.output).toMatch(/^Tests: .*passed/m);
+    expect(await reports()).toEqual([]);
     expect(await app.column('SELECT text FROM note')).toEqual(['Welcome']);
   });
 
   it('works on a laptop with .env and no server, and says so', async () => {
     app.writeEnvFile({ ...app.variables, JWT_SECRET: secondSecret });
-    const running = app.preloaded('dist/main.js', { CONCLAVE_URL: undefined });
+    const running = app.preloaded('dist/main.js', { CONCLAVE_URL: undefined, CONCLAVE_PRELOAD: 'off' });
     expect(await session(await running.url())).toEqual({ secret: secondSecret, status: 200 });
     expect(running.output).toContain('uses local values and defaults; locks, elections and schedules fail');
   });

@@ -55,6 +55,7 @@ describe.each(quickTargets)('configuration on %s', (kind) => {
     fixture.client({
       config: {
         app: 'shop',
+        env: 'dev',
         instanceId: 'pod-1',
         cache: fileCache({ directory, onWarning }),
         environment: {},

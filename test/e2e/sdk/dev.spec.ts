@@ -86,7 +86,7 @@ describe('conclave dev', () => {
     const [, endpoint = ''] = await dev.says(/member +(http:\S+) +\(data in memory only\)/);
     await dev.says(/published +dev\/shop\/billing +release 1 .*: 1 key\n/);
     await dev.says(/ready/);
-    const client = createClient({ endpoints: [endpoint], config: { app: 'shop', cache: false } });
+    const client = createClient({ endpoints: [endpoint], config: { app: 'shop', env: 'dev', cache: false } });
     const ref = await client.config.ref(Billing);
     expect(ref.value.retryMax).toBe(3);
 

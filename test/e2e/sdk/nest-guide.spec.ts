@@ -28,7 +28,13 @@ describe('docs/guides/jobs.md', () => {
     const { startReports } = await files.load<{ startReports: (...given: unknown[]) => unknown }>(
       'worker.ts',
     );
-    const connection = ConclaveModule.forRoot({ endpoints: [fixture.address], app: 'shop', cache: false });
+    const connection = ConclaveModule.forRoot({
+      endpoints: [fixture.address],
+      app: 'shop',
+      env: 'dev',
+      scope: 'global',
+      cache: false,
+    });
     const imports = [ScheduleModule.forRoot(), connection, ConclaveModule.forFeature([PurgeConfig as never])];
     const app = await (
       await Test.createTestingModule({ imports, providers: [Statements, Purge] }).compile()

@@ -31,7 +31,8 @@ class Instance {
     this.client = createClient({
       endpoints,
       keyPrefix: 'shop/',
-      config: { app: 'shop', instanceId: name, cache: false, environment: {} },
+      scope: 'global',
+      config: { app: 'shop', env: 'dev', instanceId: name, cache: false, environment: {} },
       // A busy machine delays this process, and not the store.
       onWarning: (warning) => void (warning.code === 'keepalive-starved' || this.warnings.push(warning)),
     });

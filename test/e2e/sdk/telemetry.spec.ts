@@ -48,8 +48,14 @@ describe.each(targets)('telemetry on %s', (kind) => {
     };
     const publisher = fixture.client();
     await release(publisher, 1n, { 'shop/billing': { content: 'max: 3' } });
-    const config = { app: 'shop', cache: false } as const;
-    await using client = createClient({ endpoints: [fixture.member.url], transport, telemetry, config });
+    const config = { app: 'shop', env: 'dev', cache: false } as const;
+    await using client = createClient({
+      endpoints: [fixture.member.url],
+      transport,
+      telemetry,
+      config,
+      scope: 'global',
+    });
     const ref = await client.config.ref(Billing);
     await client.locks.mutex('ledger').run(async (handle) => {
       const changed = firstValueFrom(ref.changes$);

@@ -45,7 +45,13 @@ it('replaces the connection of an unchanged AppModule, as docs/guides/testing.md
   @Module({
     imports: [
       ConfigModule.forRoot({ ignoreEnvFile: true }),
-      ConclaveModule.forRoot({ endpoints, app: 'shop', cache: false, liveVariables: ['MAINTENANCE'] }),
+      ConclaveModule.forRoot({
+        endpoints,
+        app: 'shop',
+        env: 'dev',
+        cache: false,
+        liveVariables: ['MAINTENANCE'],
+      }),
     ],
   })
   class AppModule {}

@@ -36,7 +36,7 @@ function startScript(
   const child = spawn(command, words, {
     cwd: sdkPackage,
     env: {
-      CONCLAVE_URL: `conclave://${member.address}?env=${env}&app=shop`,
+      CONCLAVE_URL: `conclave://${member.address}?env=${env}&app=shop&scope=global`,
       XDG_CACHE_HOME: join(member.directory, 'cache'),
     },
   });

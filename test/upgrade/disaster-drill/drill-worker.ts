@@ -100,6 +100,7 @@ class Work {
       endpoints: endpoints.split(','),
       app: 'shop',
       env: 'prod',
+      scope: 'global',
       cache: false,
       elections: { ttl },
     }),

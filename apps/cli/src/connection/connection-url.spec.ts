@@ -57,6 +57,18 @@ describe('CONCLAVE_URL in run and lock', () => {
     const naming = (flags: LockFlags) => namingOptions(flags, terminal, url);
     expect(naming({})).toMatchObject({ scope: 'app', config: { env: 'prod', app: 'shop' } });
     expect(naming({ scope: 'global' })).toEqual({});
-    expect(naming({ keyPrefix: 'shop/' })).toEqual({ keyPrefix: 'shop/' });
+    expect(naming({ scope: 'global', keyPrefix: 'shop/' })).toEqual({ keyPrefix: 'shop/' });
+  });
+
+  it('leaves a lock with an environment and no scope as a usage error', () => {
+    const { endpoints } = url;
+    const error = /the lock needs a scope.*'prod'.*--scope app;.*--scope global.*--migrate-from global/;
+    const withVariable = { ...terminal, environment: { CONCLAVE_ENV: 'prod' } };
+    expect(() => namingOptions({ keyPrefix: 'shop/' }, terminal, url)).toThrow(error);
+    expect(() => namingOptions({}, terminal, { endpoints, env: 'prod' })).toThrow(error);
+    expect(() => namingOptions({ env: 'prod' }, terminal)).toThrow(error);
+    expect(() => namingOptions({}, withVariable)).toThrow(error);
+    expect(namingOptions({ raw: true }, withVariable)).toEqual({});
+    expect(namingOptions({}, { ...terminal, environment: {} })).toEqual({});
   });
 });

@@ -20,3 +20,10 @@ export async function readConnectionUrl(
     throw new UsageError((error as Error).message);
   }
 }
+
+/** For a command that does not read CONCLAVE_URL. The default address could be another cluster than the user means. */
+export function unusedUrlError(): UsageError {
+  return new UsageError(
+    'this command does not use CONCLAVE_URL, and has no other address; pass --endpoints and credentials, or unset CONCLAVE_URL to use the current context or the local server',
+  );
+}

@@ -7,7 +7,8 @@ export const connectionHint =
 
 const precedence = `After \`conclave login\`, commands use the current context. --endpoints, --center,
 CONCLAVE_ENDPOINTS, CONCLAVE_CENTER_URL and CONCLAVE_URL disable all of it.
-Without a context, the default address is 127.0.0.1:2379.
+Without a context, the default address is 127.0.0.1:2379. Only run and lock use
+CONCLAVE_URL; while it is set, other commands have no default address.
 
 A session works only for config, locks, elections, jobs, services and tokens.
 The other commands connect to the store, and need a password, app token or

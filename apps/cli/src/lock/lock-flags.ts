@@ -34,7 +34,12 @@ export function addLockOptions(command: Command): Command {
       parseTimeout,
     )
     .option('--limit <count>', 'use a semaphore that admits this many holders; takes one name', parseLimit)
-    .addOption(new Option('--scope <scope>', 'who shares the lock name (default: global)').choices(scopes))
+    .addOption(
+      new Option(
+        '--scope <scope>',
+        'who shares the lock name; required with an app or environment (default: global)',
+      ).choices(scopes),
+    )
     .addOption(
       new Option('--migrate-from <scope>', 'also hold the lock in the scope that other clients still use')
         .choices(scopes)
@@ -81,16 +86,16 @@ export function namingOptions(
 ): Partial<ClientOptions> {
   const { keyPrefix, raw, migrateFrom, app = url?.app } = flags;
   const env = flags.env ?? url?.env ?? (terminal.environment['CONCLAVE_ENV'] || undefined);
-  // As in the SDK, a key prefix selects a global name.
+  // As in the SDK, the URL's scope would move the names below a key prefix.
   const scope = flags.scope ?? (keyPrefix ? undefined : url?.scope);
   if (raw) return {};
   if (migrateFrom === (scope ?? 'global'))
     throw new UsageError(
       `--migrate-from ${migrateFrom} is already the lock's scope; pass the new scope with --scope`,
     );
-  if (scope === undefined && keyPrefix === undefined && (env ?? app) !== undefined)
-    terminal.tell(
-      'warning: without --scope, all apps and environments share this lock; pass --scope app, env or global',
+  if (scope === undefined && (env ?? app) !== undefined)
+    throw new UsageError(
+      `the lock needs a scope, because the command has ${env === undefined ? `the app '${app}'` : `the environment '${env}'`}; for a new lock, pass --scope app; for one that is in use, keep its keys with --scope global, or move them with --scope app --migrate-from global`,
     );
   checkScope('--scope', scope, env, app);
   checkScope('--migrate-from', migrateFrom, env, app);

@@ -5,6 +5,7 @@ import {
   type ConclaveClient,
 } from '@conclave/client';
 import { type ConnectionUrl } from '@conclave/config-model';
+import { unusedUrlError } from '../connection/connection-url.js';
 import { type Context } from '../connection/context-file.js';
 import { contextTls, storeEndpoints } from '../connection/context.js';
 import { readCredentials } from '../connection/credentials.js';
@@ -72,9 +73,7 @@ export class OperatorSession {
       parseList(flags.endpoints ?? (environment['CONCLAVE_ENDPOINTS'] || '127.0.0.1:2379'));
     if (endpoints.length === 0) throw new UsageError('--endpoints is empty; pass HOST:PORT[,HOST:PORT…]');
     if (environment['CONCLAVE_URL'] && !(url ?? flags.endpoints ?? environment['CONCLAVE_ENDPOINTS']))
-      terminal.tell(
-        `warning: this command ignores CONCLAVE_URL and uses ${endpoints.join()}; pass --endpoints and credentials`,
-      );
+      throw unusedUrlError();
     const tls = await (context === undefined
       ? readTls(flags, environment, endpoints, url?.ca)
       : contextTls(context, endpoints, environment, flags));

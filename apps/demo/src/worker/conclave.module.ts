@@ -17,7 +17,9 @@ export const conclave = Symbol('conclave client');
       useFactory: (): ConclaveClient =>
         createClient({
           endpoints: [process.env['DEMO_ENDPOINT'] ?? 'http://127.0.0.1:2379'],
-          config: { app: configApp, instanceId: process.env['DEMO_WORKER'], cache: false },
+          // The stage observes the workers' locks with a client that has no app.
+          scope: 'global',
+          config: { app: configApp, env: 'dev', instanceId: process.env['DEMO_WORKER'], cache: false },
         }),
     },
   ],

@@ -5,9 +5,9 @@ import { type ConclaveClient } from '../client.js';
 import { peekSnapshots } from '../config/config-internals.js';
 import { shownName } from '../config/model/config-options.js';
 import { envFileValues, filesIn } from '../process/application-files.js';
+import { variablesFromFiles } from '../process/env-files.js';
 import { defaultVarsFile } from '../process/example-file.js';
 import { type ProcessPlan } from '../process/process-plan.js';
-import { namedEnvFiles } from './env-files.js';
 import { loadSchema } from './schema-files.js';
 import { type Documents, Variables } from './variables.js';
 
@@ -57,7 +57,7 @@ export function processVariables(plan: ProcessPlan, root: string, schema: string
       environment: process.env,
       root,
       fileValues: envFileValues(filesIn(root)),
-      namedFiles: namedEnvFiles(process),
+      fromFiles: variablesFromFiles(process),
       loadSchema: schema === undefined ? undefined : (released) => loadSchema(schema, root, released),
       warn,
     },

@@ -9,6 +9,7 @@ import { redactMessages } from '../config/model/redaction.js';
 import { envFileValues, filesIn } from '../process/application-files.js';
 import { stopIgnoringUrl } from '../process/marks.js';
 import { planOf, type ProcessPlan } from '../process/process-plan.js';
+import { whyNoUrl } from '../process/process-url.js';
 import { connectionUrlOf } from '../url-options.js';
 import { firstDocuments, processVariables, startTimeout, warn } from './application.js';
 import { type ConnectionOptions, declaredClasses, defaultConnection } from './declared-classes.js';
@@ -38,7 +39,7 @@ export async function* checkBuild(
       'nothing to check; name a compiled module such as dist/app.module.js, or pass --schema',
     );
   if (schema !== undefined && url === undefined)
-    throw new InvalidArgumentError('CONCLAVE_URL is not set; set it to the URL of the environment to check');
+    throw new InvalidArgumentError(`${whyNoUrl(process.env)}; set it to the URL of the environment to check`);
   if (url !== undefined) yield* checkVariablesOf(url, schema);
   const exported: unknown[] = [];
   for (const path of modules) exported.push(...Object.values(await importExports(resolve(path))));

@@ -26,7 +26,7 @@ async function start({ isPreload = false, allowsThreads = true } = {}) {
       stop: () => (thread.isStopped = true),
     };
   });
-  const url = parseConnectionUrl('conclave://localhost?app=shop&prefix=APP');
+  const url = parseConnectionUrl('conclave://localhost?env=dev&app=shop&prefix=APP');
   const plan = planOf('preload', { url, read: () => undefined }) as PreloadPlan;
   const variables = new Variables(plan, {
     environment: {},

@@ -1,5 +1,5 @@
 import { type ConnectionUrl, variableNaming } from '@conclave/config-model';
-import { ConfigInvalidError, isConclaveError } from '../base/errors.js';
+import { ConfigInvalidError, InvalidArgumentError, isConclaveError } from '../base/errors.js';
 import { type ClientWarning } from '../base/host.js';
 import { type CacheStore } from '../cache/cache-store.js';
 import { fileCache } from '../cache/file-cache.js';
@@ -10,7 +10,8 @@ import { setPreloaded } from '../config/model/preloaded.js';
 import { filesIn } from '../process/application-files.js';
 import { removeInherited, stopIgnoringUrl } from '../process/marks.js';
 import { planOf } from '../process/process-plan.js';
-import { urlOf } from '../process/process-url.js';
+import { needsUrl, processFacts } from '../process/process-role.js';
+import { checkTestMode, urlOf } from '../process/process-url.js';
 import { thisProcess } from '../process/this-process.js';
 import {
   firstDocuments,
@@ -51,10 +52,13 @@ export async function preload(facts: PreloadedProcess): Promise<void> {
   stopIgnoringUrl(process.env);
   printTo(facts.pm2?.log);
   try {
+    checkTestMode(processFacts());
     const url = urlOf(process.env);
-    if (url === undefined)
-      warn('CONCLAVE_URL is not set, so no variables were loaded; set it, or set CONCLAVE_PRELOAD=off');
-    else await load(variablesFor(url, facts), facts);
+    if (url !== undefined) await load(variablesFor(url, facts), facts);
+    else if (needsUrl(processFacts()))
+      throw new InvalidArgumentError(
+        'CONCLAVE_URL is not set; set it, or set CONCLAVE_PRELOAD=off to start on local values',
+      );
   } catch (error) {
     if (!isConclaveError(error)) throw error;
     print(`the application was not started: ${error.message}`);

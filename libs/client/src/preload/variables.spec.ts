@@ -38,16 +38,20 @@ beforeEach(() => {
 });
 
 function plan(query: string) {
-  const url = parseConnectionUrl(`conclave://localhost?app=shop&${query}`);
+  const url = parseConnectionUrl(`conclave://localhost?env=dev&app=shop${query && `&${query}`}`);
   return planOf('preload', { url, read: (path) => files[path] }) as PreloadPlan;
 }
 
-async function preload(environment: Environment = {}, { query = 'env=dev', hasSchema = false } = {}) {
+async function preload(
+  environment: Environment = {},
+  { query = '', hasSchema = false, fromFiles = {} } = {},
+) {
   const loadSchema = hasSchema ? () => Promise.resolve(schemaIn({ schema })) : undefined;
   const variables = new Variables(plan(query), {
     environment,
     root: '/app',
     fileValues: envFileValues((path) => files[path]),
+    fromFiles,
     loadSchema,
     warn: (text) => warnings.push(text),
   });
@@ -151,13 +155,28 @@ describe('preloaded variables', () => {
     expect((await preload({}, { hasSchema: true })).values).toMatchObject({ PORT: '80' });
   });
 
-  it('name the lines of a .env that was loaded first, unless they agree with the release', async () => {
-    files['.env'] = 'PORT=80\napiKey=old\nDB_HOST=old-db\nOPTIONAL=1';
-    const { values } = await preload({ PORT: '80', apiKey: 'old', DB_HOST: 'old-db', OPTIONAL: '1' });
-    expect(values).toMatchObject({ apiKey: 'old', DB_HOST: 'old-db' });
-    expect(warnings.filter((text) => text.includes('overrides'))).toEqual([
-      expect.stringMatching(/^\.env overrides the release for apiKey, DB_HOST, because .*--env-file/),
-    ]);
+  it('replace those from --env-file, and keep the other lines of that file', async () => {
+    const fromFiles = { apiKey: 'old', OPTIONAL: '1' };
+    const { values } = await preload({ ...fromFiles, DB_HOST: 'local-db' }, { fromFiles, hasSchema: true });
+    expect(values).toMatchObject({ DB_HOST: 'local-db', OPTIONAL: '1', PORT: '80' });
+    expect(values['apiKey']).toBe((await preload()).values['apiKey']);
+  });
+
+  it('are validated and required with the lines of --env-file, which a removed key returns to', async () => {
+    const fromFiles = { PORT: '1' };
+    const options = { fromFiles, hasSchema: true, query: 'vars=PORT,apiKey' };
+    const { values, own } = await preload({ ...fromFiles }, options);
+    expect(values['PORT']).toBe('80');
+    await publish('apiKey: a');
+    expect((await reported()).error).toBeUndefined();
+    await own.close();
+    expect((await preload({ ...fromFiles }, options)).values).toEqual({ PORT: '1', apiKey: 'a' });
+  });
+
+  it('need an environment in the URL', () => {
+    const url = parseConnectionUrl('conclave://localhost?app=shop');
+    expect(() => planOf('preload', { url, read: () => undefined })).toThrow('names no environment');
+    expect(planOf('run', { url, read: () => undefined }).env).toBe('dev');
   });
 
   it('do not name .env for a variable that has another value', async () => {

@@ -14,7 +14,6 @@ import { stringsIn } from '../config/model/redaction.js';
 import { differs } from '../config/serving/startup-values.js';
 import { type Environment, setMarked } from '../process/marks.js';
 import { type ProcessPlan, variablesToSet, variableText } from '../process/process-plan.js';
-import { type EnvFiles } from './env-files.js';
 import { type Exports, redactedViolations, type ReleasedEnvironment, type SchemaCheck } from './schema.js';
 
 /** By the names that the SDK shows, which omit the own app. */
@@ -27,8 +26,8 @@ export interface VariablesContext {
   readonly root: string;
   /** The values in `.env`. */
   readonly fileValues: Readonly<Record<string, string>>;
-  /** The files that the start command names. Default: none. */
-  readonly namedFiles?: EnvFiles;
+  /** The variables that a file in the start command has set, as with `--env-file`. Default: none. */
+  readonly fromFiles?: Readonly<Record<string, string>>;
   /** Undefined without a schema. */
   readonly loadSchema: ((released: ReleasedEnvironment) => Promise<SchemaCheck>) | undefined;
   readonly warn: (message: string) => void;
@@ -41,13 +40,15 @@ const rememberedValidations = 32;
 /**
  * Turns releases into variables of this process, once, and validates later releases for its next start.
  *
- * Invariant: a variable that was set before the preload is never changed.
+ * Invariant: a variable that was set before the preload is never changed, unless it comes from a file.
  */
 export class Variables {
   readonly naming: ReturnType<typeof variableNaming>;
   /** What the schema gives the applied variables when a release lacks them. Undefined until it has returned values. */
   defaults: Map<string, unknown> | undefined;
+  /** The variables that take precedence over a release. */
   private readonly preset: ReadonlySet<string>;
+  private readonly fromFiles: Readonly<Record<string, string>>;
   /** The schema's defaults and conversions at the start, as `NAME=value`. ConfigModule copies them into the environment. */
   private readonly startResults = new Set<string>();
   private applied: ReadonlyMap<string, string> = new Map();
@@ -63,7 +64,8 @@ export class Variables {
     private readonly context: VariablesContext,
   ) {
     this.naming = variableNaming(plan.variables);
-    this.preset = new Set(Object.keys(context.environment));
+    this.fromFiles = context.fromFiles ?? {};
+    this.preset = new Set(Object.keys(context.environment)).difference(new Set(Object.keys(this.fromFiles)));
   }
 
   /** The document that the variables came from. @param name `app/namespace`. */
@@ -75,7 +77,11 @@ export class Variables {
   async validate(documents: Documents): Promise<readonly string[]> {
     const variables = this.render(documents);
     const check = await this.schemaWith(variables);
-    const all = { ...this.context.fileValues, ...Object.fromEntries([...this.otherInputs(), ...variables]) };
+    const all = {
+      ...this.context.fileValues,
+      ...this.fromFiles,
+      ...Object.fromEntries([...this.otherInputs(), ...variables]),
+    };
     if (check === undefined) return [];
     const recording: SchemaCheck = (input) =>
       check(input, (output) => {
@@ -124,7 +130,6 @@ export class Variables {
       this.overriddenPaths(name, view);
       this.warnOfIgnored(name, view);
     }
-    this.warnOfLoadedFiles();
   }
 
   /** True when a change of the path would change a variable. */
@@ -171,28 +176,6 @@ export class Variables {
       );
   }
 
-  /** A file that is loaded before the preload, as with `--env-file`, sets its variables first. Only their values show that. */
-  private warnOfLoadedFiles(): void {
-    const { environment, fileValues, namedFiles = [] } = this.context;
-    const overridden = new Set(
-      [...this.views].flatMap(([name, { values }]) =>
-        [...values].flatMap(([path, value]) => {
-          const variable = this.naming.nameOf(path);
-          const isSet = this.preset.has(variable) && value !== null && this.covers(name, path);
-          return isSet && environment[variable] !== variableText(value) ? variable : [];
-        }),
-      ),
-    );
-    for (const [file, values] of [...namedFiles, ['.env', fileValues] as const]) {
-      const loaded = [...overridden].filter((variable) => values[variable] === environment[variable]);
-      for (const variable of loaded) overridden.delete(variable);
-      if (loaded.length > 0)
-        this.context.warn(
-          `${file} overrides the release for ${loaded.join(', ')}, because it is loaded before the preload; remove each line, or remove --env-file or -r dotenv/config from the start command`,
-        );
-    }
-  }
-
   private warnOfIgnored(name: string, { values }: DocumentView): void {
     const { nameOf, permits } = this.naming;
     const ignored = [...values.keys()].filter((path) => !permits(nameOf(path))).map(plainPath);
@@ -222,7 +205,8 @@ export class Variables {
   private render(documents: Documents): ReadonlyMap<string, string> {
     const tree = mergeNamespaces([...this.viewsOf(documents).values()].map((view) => view.tree));
     const released = renderVariables(tree, this.plan.variables);
-    return variablesToSet(this.plan, released, (name) => this.preset.has(name));
+    const required = this.plan.required.filter((name) => !Object.hasOwn(this.fromFiles, name));
+    return variablesToSet({ ...this.plan, required }, released, (name) => this.preset.has(name));
   }
 
   private secretMark(documents: Documents, variables: ReadonlyMap<string, string>): Environment {
@@ -260,6 +244,7 @@ export class Variables {
     const released = { permits: this.naming.permits, isApplied: () => this.views.size > 0 };
     this.schema = loadSchema(released).finally(() => {
       for (const name of variables.keys()) Reflect.deleteProperty(environment, name);
+      Object.assign(environment, this.fromFiles);
     });
     return this.schema;
   }

@@ -51,9 +51,15 @@ export function stopIgnoringUrl(environment: Environment): void {
   Reflect.deleteProperty(environment, ignoredVariable);
 }
 
-export function isUrlIgnored(environment: Readonly<Environment>): boolean {
-  const { [ignoredVariable]: ignored, CONCLAVE_URL: url = '', CONCLAVE_PRELOAD: mode } = environment;
-  return ignored !== undefined && mode !== 'on' && ignored === hashOf(url.trim());
+/** Whether the current `CONCLAVE_URL` is the hidden one. Undefined unless a test's preload has hidden one. */
+export function isHiddenUrl(environment: Readonly<Environment>): boolean | undefined {
+  const { [ignoredVariable]: ignored, CONCLAVE_URL: url = '' } = environment;
+  return ignored === undefined ? undefined : ignored === hashOf(url.trim());
+}
+
+/** True when a parent's preload has passed on its released variables. */
+export function hasInherited(environment: Readonly<Environment>): boolean {
+  return environment[marksVariable] !== undefined;
 }
 
 function marksIn(text = '{}'): Partial<Marks> {

@@ -52,8 +52,8 @@ export interface ProcessPlan {
 /** Everything in which the entry points differ. Released versions behave this way. */
 interface Rules {
   readonly overridesEnvironment: boolean;
-  /** Names the environment if neither a choice nor the URL does. */
-  readonly envVariable?: string;
+  /** The environment if neither a choice nor the URL names one. Undefined makes that an error. */
+  readonly defaultEnv: (input: PlanInput) => string | undefined;
   /** Without a list of names, whether a key that has the prefix keeps its name. */
   readonly keepsPrefixedNames: boolean;
   /** Returns the reason why the choice is not allowed. */
@@ -65,6 +65,7 @@ interface Rules {
 const rules: Readonly<Record<EntryPoint, Rules>> = {
   preload: {
     overridesEnvironment: false,
+    defaultEnv: ({ url }) => (url === undefined ? 'dev' : undefined),
     keepsPrefixedNames: true,
     objection: objectionToUrl,
     noNamespace: 'CONCLAVE_URL names no app and no namespace; add namespaces=APP/NAMESPACE',
@@ -72,7 +73,7 @@ const rules: Readonly<Record<EntryPoint, Rules>> = {
   },
   run: {
     overridesEnvironment: true,
-    envVariable: 'CONCLAVE_ENV',
+    defaultEnv: ({ environment }) => environment?.['CONCLAVE_ENV'] || 'dev',
     keepsPrefixedNames: false,
     objection: objectionToFlags,
     noNamespace: 'pass namespaces, then -- and the command: conclave run APP/NAMESPACE -- COMMAND',
@@ -85,18 +86,23 @@ export const defaultNamespace = 'env';
 
 /** @throws InvalidArgumentError */
 export function planOf(entry: EntryPoint, input: PlanInput): ProcessPlan {
-  const { url, given = {}, environment = {} } = input;
-  const { envVariable, noNamespace, overridesEnvironment } = rules[entry];
+  const { url, given = {} } = input;
+  const { defaultEnv, noNamespace, overridesEnvironment } = rules[entry];
   const app = given.app ?? url?.app;
   const refs =
     (given.namespaces ?? url?.namespaces)?.map((name) => asInvalidArgument(() => parseRef(name))) ??
     (app === undefined ? [] : [{ app, namespace: defaultNamespace }]);
   const [first] = refs;
   if (first === undefined) throw new InvalidArgumentError(noNamespace);
+  const env = given.env ?? url?.env ?? defaultEnv(input);
+  if (env === undefined)
+    throw new InvalidArgumentError(
+      "CONCLAVE_URL names no environment; add env=NAME. An application that was deployed without it runs in 'dev'",
+    );
   const choice = nameChoiceOf(input);
   return {
     app: app ?? first.app,
-    env: given.env ?? url?.env ?? ((envVariable && environment[envVariable]) || 'dev'),
+    env,
     endpoints: url?.endpoints ?? [],
     namespaces: refs.map(formatRef),
     variables: variablesOf(choice, rules[entry], input.read),

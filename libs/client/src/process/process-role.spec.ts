@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { type Environment, removeInherited, setMarked } from './marks.js';
-import { roleOf } from './process-role.js';
+import { needsUrl, roleOf } from './process-role.js';
 
 describe('the role of a process', () => {
   it.each<[string, Environment, string]>([
@@ -23,7 +23,10 @@ describe('the role of a process', () => {
     ['/app/setup.js', { npm_lifecycle_event: 'install', npm_package_json: '/app/package.json' }, 'instance'],
     ['/app/node_modules/jest/bin/jest.js', {}, 'test'],
     ['/app/dist/main.js', { JEST_WORKER_ID: '1' }, 'test'],
+    ['/app/dist/main.js', { VITEST: 'true', CONCLAVE_URL: 'a' }, 'test'],
     ['/app/dist/main.js', { NODE_ENV: 'test' }, 'test'],
+    ['/app/dist/main.js', { NODE_ENV: 'test', CONCLAVE_URL: 'a' }, 'instance'],
+    ['/app/dist/main.js', { NODE_ENV: 'test', CONCLAVE_URL: 'a', CONCLAVE_IGNORED_URL: 'b' }, 'test'],
     ['/app/dist/main.js', { NODE_ENV: 'test', CONCLAVE_PRELOAD: 'on' }, 'instance'],
   ])('%s with %j is %s', (script, environment, role) =>
     expect(roleOf({ script, environment, isMainThread: true })).toBe(role),
@@ -31,6 +34,21 @@ describe('the role of a process', () => {
 
   it('is none in a thread', () =>
     expect(roleOf({ script: '/app/main.js', environment: {}, isMainThread: false })).toBe('none'));
+});
+
+describe('whether a preloaded process needs a URL', () => {
+  it.each<[string, Environment, boolean]>([
+    ['/app/dist/main.js', {}, true],
+    ['', {}, true],
+    ['/app/dist/main.js', { NODE_ENV: 'test', CONCLAVE_PRELOAD: 'on' }, false],
+    ['/app/dist/main.js', { VITEST: 'true', NODE_ENV: 'production' }, false],
+    ['/app/dist/child.js', { CONCLAVE_PRELOADED: '{}' }, false],
+    ['/app/node_modules/prisma/build/index.js', {}, false],
+    ['C:\\app\\node_modules\\eslint\\bin\\eslint.js', {}, false],
+    ['/app/node_modules/prisma/build/index.js', { NODE_ENV: 'production' }, true],
+  ])('%s with %j: %s', (script, environment, expected) =>
+    expect(needsUrl({ script, environment, isMainThread: true })).toBe(expected),
+  );
 });
 
 describe('marks', () => {

@@ -1,6 +1,6 @@
 import { realpathSync } from 'node:fs';
 import { isMainThread } from 'node:worker_threads';
-import { type Environment } from './marks.js';
+import { type Environment, hasInherited, isHiddenUrl } from './marks.js';
 
 /**
  * A `tool` gets the variables, but is no instance. A `test` must get none, not even inherited ones. With `none`, the
@@ -22,6 +22,8 @@ const launchers =
   /\/node_modules\/(npm|yarn|pnpm|corepack|nodemon|pm2|typescript|@nestjs\/cli|@conclave\/server)\/|\/(np[mx]-cli|pnp[mx]|yarn(-[\d.]+)?|conclave-check)\.[cm]?js$/;
 /** They set NODE_ENV only after the preload. */
 const testRunners = /\/node_modules\/(jest|jest-cli|vitest)\//;
+/** Test runners set these for their workers, whose child processes inherit them. */
+const runnerVariables = ['JEST_WORKER_ID', 'NODE_TEST_CONTEXT', 'VITEST'];
 /** Wrappers need the variables too: they expand them, or would replace them with those of a `.env` file. */
 const tools =
   /\/node_modules\/(typeorm|prisma|knex|sequelize-cli|@mikro-orm\/cli|cross-env|env-cmd|dotenv-cli|@dotenvx\/dotenvx|concurrently|npm-run-all2?|wait-on|rimraf|tsx|ts-node-dev\/lib\/bin\.js$)(\/|$)/;
@@ -33,12 +35,30 @@ export function roleOf(facts: ProcessFacts): Role {
   const path = portable(facts.script);
   if (!facts.isMainThread || mode === 'off' || launchers.test(path) || installsDependency(facts.environment))
     return 'none';
-  if (isTest(facts) && mode !== 'on') return 'test';
+  if (isTest(facts) && mode !== 'on' && !mayBeDeployment(facts)) return 'test';
   return mode === 'tool' || isTestRunner(facts) || tools.test(path) ? 'tool' : 'instance';
 }
 
 export function isTest(facts: ProcessFacts): boolean {
   return facts.environment['NODE_ENV'] === 'test' || isTestRunner(facts);
+}
+
+/**
+ * True if only `NODE_ENV=test` suggests a test, and the process has a URL. It can also be a deployment to an
+ * environment named test, so `CONCLAVE_PRELOAD` must decide.
+ */
+export function mayBeDeployment(facts: ProcessFacts): boolean {
+  const { environment } = facts;
+  const hasUrl = Boolean(environment['CONCLAVE_URL']?.trim());
+  const isKnownTest = isTestRunner(facts) || isHiddenUrl(environment) !== undefined;
+  return environment['NODE_ENV'] === 'test' && hasUrl && !isKnownTest;
+}
+
+/** False if the preload lets the process start without a URL. Packages also run in builds and editors, which have none. */
+export function needsUrl(facts: ProcessFacts): boolean {
+  const { environment, script } = facts;
+  if (isTest(facts) || hasInherited(environment)) return false;
+  return environment['NODE_ENV'] === 'production' || !portable(script).includes('/node_modules/');
 }
 
 export function processFacts(): ProcessFacts {
@@ -53,9 +73,9 @@ export function processFacts(): ProcessFacts {
   };
 }
 
-function isTestRunner({ environment, script, flags = [] }: ProcessFacts): boolean {
+export function isTestRunner({ environment, script, flags = [] }: ProcessFacts): boolean {
   // Without isolation, `node --test` runs the files in its own process, and sets no variable.
-  const isWorker = (environment['JEST_WORKER_ID'] ?? environment['NODE_TEST_CONTEXT']) !== undefined;
+  const isWorker = runnerVariables.some((name) => environment[name] !== undefined);
   return isWorker || flags.includes('--test') || testRunners.test(portable(script));
 }
 

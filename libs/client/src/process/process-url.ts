@@ -1,10 +1,15 @@
 import { type ConnectionUrl, parseConnectionUrl } from '@conclave/config-model';
 import { InvalidArgumentError } from '../base/errors.js';
-import { type Environment, isUrlIgnored } from './marks.js';
+import { envFileValues, filesIn } from './application-files.js';
+import { type Environment, isHiddenUrl } from './marks.js';
+import { isTestRunner, mayBeDeployment, type ProcessFacts, processFacts } from './process-role.js';
 
-/** The `CONCLAVE_URL` of a process. A test has none if the preload has ignored it. @throws InvalidArgumentError */
+/** The URL when the SDK was loaded. A test that sets another one later has chosen its own server. */
+const inheritedUrl = process.env['CONCLAVE_URL']?.trim();
+
+/** The `CONCLAVE_URL` of a process. A test has none, unless it has chosen it. @throws InvalidArgumentError */
 export function urlOf(environment: Readonly<Environment>): ConnectionUrl | undefined {
-  if (isUrlIgnored(environment)) return undefined;
+  if (isUrlIgnored({ ...processFacts(), environment })) return undefined;
   try {
     return parseConnectionUrl(environment['CONCLAVE_URL']);
   } catch (error) {
@@ -14,7 +19,34 @@ export function urlOf(environment: Readonly<Environment>): ConnectionUrl | undef
 
 /** Why {@link urlOf} has no result. */
 export function whyNoUrl(environment: Readonly<Environment>): string {
-  return isUrlIgnored(environment)
+  return isUrlIgnored({ ...processFacts(), environment })
     ? 'a test ignores CONCLAVE_URL unless you set CONCLAVE_PRELOAD=on'
     : 'CONCLAVE_URL is not set';
+}
+
+/** True for a test whose `CONCLAVE_URL` comes from its shell or from `.env`, and may lead to production. */
+export function isUrlIgnored(facts: ProcessFacts, inherited = inheritedUrl): boolean {
+  const url = facts.environment['CONCLAVE_URL']?.trim();
+  const mode = modeOf(facts);
+  if (!url || mode === 'on') return false;
+  const isHidden = isHiddenUrl(facts.environment);
+  if (isHidden === true) return true;
+  if (!isTestRunner(facts)) return mode === 'off' && mayBeDeployment(facts);
+  if (isHidden === undefined && url === inherited) return true;
+  return url === envFileValues(filesIn('.'))['CONCLAVE_URL']?.trim();
+}
+
+/** @throws InvalidArgumentError if the process has a URL, and can be either a test or a deployment. */
+export function checkTestMode(facts: ProcessFacts): void {
+  const mode = modeOf(facts);
+  if (mode === 'on' || mode === 'off' || !mayBeDeployment(facts)) return;
+  throw new InvalidArgumentError(
+    'NODE_ENV is test and CONCLAVE_URL is set, so this process can be a test or a deployment; set CONCLAVE_PRELOAD=on to connect, or CONCLAVE_PRELOAD=off to ignore the URL and use local values',
+  );
+}
+
+/** `conclave run` sets `off` for its command, which is a deployment unless it is a known test runner. */
+function modeOf(facts: ProcessFacts): string | undefined {
+  const { CONCLAVE_RUN_INSTANCE: wrapper, CONCLAVE_PRELOAD: mode } = facts.environment;
+  return wrapper !== undefined && mayBeDeployment(facts) ? 'on' : mode;
 }

@@ -11,6 +11,9 @@ let member: EmbeddedMember;
 let world: OptionWorld;
 let messages: string[];
 
+/** An error in these would keep a lock, a leadership or a lease. */
+const releasing = ['ConclaveClient.close', 'KvStore.leaseRevoke', 'Leadership.resign', 'Leases.revoke'];
+
 beforeAll(async () => {
   member = await startEmbedded({ port: 0 });
 });
@@ -25,7 +28,11 @@ beforeEach(() => {
   vi.spyOn(Logger.prototype, 'warn').mockImplementation(record);
   const endpoint = member.address!;
   const connection = { endpoints: [endpoint], onWarning: ({ message }: ClientWarning) => record(message) };
-  const client = createClient({ ...connection, config: { app: 'shop', cache: false, report: false } });
+  const client = createClient({
+    ...connection,
+    scope: 'app',
+    config: { app: 'shop', env: 'dev', cache: false, report: false },
+  });
   world = { client, endpoint, connection };
 });
 afterEach(async () => {
@@ -40,51 +47,53 @@ describe('a misspelled option', () => {
     );
   });
 
-  it.each(Object.entries(optionCalls))(
-    'causes one warning with a suggestion: %s',
+  it.each(Object.entries(optionCalls).filter(([name]) => !releasing.includes(name)))(
+    'causes an error with a suggestion: %s',
     async (_, [meant, call]) => {
-      // Some calls fail for other reasons, such as a lease that does not exist.
-      await Promise.allSettled([call({ [`${meant}z`]: 1 }, world)]);
-      expect(messages).toEqual([
-        expect.stringContaining(`: the option '${meant}z' is ignored; did you mean '${meant}'?`),
-      ]);
+      await expect(async () => call({ [`${meant}z`]: 1 }, world)).rejects.toThrow(
+        new RegExp(`: the option '${meant}z' is not supported.* Delete it.*did you mean '${meant}'\\?$`),
+      );
+      expect(messages).toEqual([]);
     },
   );
 
-  it('is reported once per place, and the call still works', async () => {
-    const typo: object = { wiat: '1s', unset: undefined };
-    const mutex = () => world.client.locks.mutex('a');
-    for (const round of [1, 2]) expect(await mutex().run(() => Promise.resolve(round), typo)).toBe(round);
-    await mutex().acquire(typo);
+  it.each(releasing)('only causes a warning: %s', async (name) => {
+    const [meant, call] = optionCalls[name]!;
+    const [result] = await Promise.allSettled([call({ [`${meant}z`]: 1 }, world)]);
+    // The lease of a call does not exist.
+    if (result.status === 'rejected') expect(result.reason).toMatchObject({ code: 'lease-not-found' });
     expect(messages).toEqual([
-      "lock.run(): the option 'wiat' is ignored; did you mean 'wait'?",
-      "lock.acquire(): the option 'wiat' is ignored; did you mean 'wait'?",
+      expect.stringContaining(`: the option '${meant}z' is ignored; did you mean '${meant}'?`),
     ]);
   });
 
-  it('is found in nested options, and goes to the logger', async () => {
-    const warn = vi.fn();
-    const options: object = { app: 'shop', retry: { bsae: 1 }, keepalive: { constructor: 1 } };
-    const telemetry = { logger: { warn, debug: vi.fn(), info: vi.fn(), error: vi.fn() } };
-    await createClient({ endpoints: [world.endpoint], telemetry, ...options }).close();
-    expect(warn.mock.calls).toEqual(
-      [
-        "'app' is ignored; did you mean 'config.app'?",
-        "'retry.bsae' is ignored; did you mean 'retry.base'?",
-        "'keepalive.constructor' is ignored; valid options: time, timeout",
-      ].map((text) => [`createClient(): the option ${text}`, { code: 'unknown-option' }]),
-    );
-    expect(messages).toEqual([]);
+  it('does not keep a leadership, and is reported once', async () => {
+    const election = world.client.elections.election('resigning');
+    for (const round of [1, 2]) await (await election.campaign()).resign({ round } as object);
+    expect(await election.leader()).toBeNull();
+    expect(messages).toHaveLength(1);
   });
 
-  it('fails to compile in a literal for @WithLock, but not in a shared object', () => {
-    const shared = { ttl: '5s', queue: 'mail' } as const;
+  it('is no option if it is undefined', async () => {
+    const unset: object = { wiat: undefined };
+    expect(await world.client.locks.mutex('a', unset).run(() => Promise.resolve(1), unset)).toBe(1);
+  });
+
+  it.for([
+    [{ app: 'shop' }, /'app' is not supported.*did you mean 'config.app'/],
+    [{ retry: { bsae: 1 } }, /'retry.bsae' is not supported.*did you mean 'retry.base'/],
+    [
+      { keepalive: { constructor: 1 } },
+      /'keepalive.constructor' is not supported.*valid options: time, timeout/,
+    ],
+  ] as [object, RegExp][])('is found in nested options: %j', ([options, message]) => {
+    expect(() => createClient({ endpoints: [world.endpoint], ...options })).toThrow(message);
+  });
+
+  it('fails to compile in a literal for @WithLock', () => {
+    const shared = { ttl: '5s' } as const;
     const untyped = JSON.parse('{}') as ReturnType<typeof JSON.parse>;
     class Worker {
-      // @ts-expect-error tll is not an option
-      @nest.WithLock('a', { wait: 0, tll: '5s' })
-      async misspelled(): Promise<void> {}
-
       @nest.WithLock('a', shared)
       @nest.WithLock<nest.WithLockOptions>('b', { wait: 0 })
       @nest.WithLock('c', untyped)
@@ -93,23 +102,27 @@ describe('a misspelled option', () => {
       }
     }
     expect(new Worker()).toBeDefined();
-    expect(messages).toEqual([expect.stringContaining("'tll'"), expect.stringContaining("'queue'")]);
+    // @ts-expect-error tll is not an option
+    expect(() => nest.WithLock('a', { wait: 0, tll: '5s' })).toThrow("'tll'");
   });
 });
 
 describe('a misplaced option', () => {
-  it('names the function that takes wait', () => {
-    world.client.locks.mutex('a', { wait: '1s' } as object);
-    expect(messages).toEqual([
-      "locks.mutex(): the option 'wait' is ignored; pass it to acquire() or run() of the lock",
-    ]);
+  it('names the function that takes it, and writes nothing', async () => {
+    const { kv, locks } = world.client;
+    expect(() => locks.mutex('a', { wait: '1s' } as object)).toThrow('pass it to acquire() or run()');
+    await expect(locks.mutex('b').acquire({ scope: 'env' } as object)).rejects.toThrow('pass it to mutex()');
+    await expect(kv.put('invitation', 'x', { ttl: '10s' } as object)).rejects.toThrow(
+      'leases.grant({ ttl })',
+    );
+    expect([await locks.mutex('b').queue(), await kv.get('invitation')]).toEqual([[], null]);
   });
 
-  it('is reported when useFactory returns a name', async () => {
-    await started(
-      nest.ConclaveModule.forRootAsync({ useFactory: () => ({ ...world.connection, name: 'b' }) }),
+  it('fails the start when useFactory returns a name', async () => {
+    const useFactory = () => ({ ...world.connection, name: 'b' });
+    await expect(started(nest.ConclaveModule.forRootAsync({ useFactory }))).rejects.toThrow(
+      /'name' is not supported.*pass it next to useFactory/,
     );
-    expect(messages).toEqual([expect.stringContaining("'name' is ignored; pass it next to useFactory")]);
   });
 });
 
@@ -160,19 +173,16 @@ describe('the option connection', () => {
     await app.close();
   });
 
-  const rename = "rename it to 'connection'";
-
-  it.for<[string, (options: object) => unknown, string]>([
-    ['forFeature()', (options) => nest.ConclaveModule.forFeature([], options), rename],
-    ['@InjectConfig', (options) => nest.InjectConfig(Billing, options), rename],
-    ['@OnConfigChange', (options) => nest.OnConfigChange(Billing, options), rename],
-    ['@RolloutHealthCheck', (options) => nest.RolloutHealthCheck(options), rename],
-    ['isHealthy()', (options) => new nest.ConclaveHealthIndicator(null!).isHealthy('a', options), rename],
-    ['@WithLock', (options) => nest.WithLock('job', options), 'delete it.'],
-  ])('cannot be given as name to %s', async ([place, call, remedy]) => {
-    await expect(async () => call({ name: 'shared' })).rejects.toThrow(
-      `${place} has no option 'name'; ${remedy}`,
-    );
-    expect(messages).toEqual([]);
+  it.for<[string, (options: object) => unknown]>([
+    ['forFeature()', (options) => nest.ConclaveModule.forFeature([], options)],
+    ['@InjectConfig', (options) => nest.InjectConfig(Billing, options)],
+    ['@OnConfigChange', (options) => nest.OnConfigChange(Billing, options)],
+    ['@RolloutHealthCheck', (options) => nest.RolloutHealthCheck(options)],
+    ['isHealthy()', (options) => new nest.ConclaveHealthIndicator(null!).isHealthy('a', options)],
+    ['@WithLock', (options) => nest.WithLock('job', options)],
+  ])('cannot be given as name to %s', async ([place, call]) => {
+    const failure = expect(async () => call({ name: 'shared' })).rejects;
+    await failure.toThrow(`${place}: the option 'name' is not supported`);
+    await failure.toThrow(/Delete it.*use 'connection'/);
   });
 });

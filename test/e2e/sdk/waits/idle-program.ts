@@ -7,7 +7,11 @@ import { lastingResources } from '../lasting-resources.js';
 import { idles, idlesAway } from './idles.js';
 
 const [name = '', endpoint = ''] = process.argv.slice(2);
-const client = createClient({ endpoints: [endpoint], config: { app: 'shop', cache: false } });
+const client = createClient({
+  endpoints: [endpoint],
+  scope: 'global',
+  config: { app: 'shop', env: 'dev', cache: false },
+});
 const idle = idles[name] ?? idlesAway[name];
 if (idle === undefined) throw new Error(`there is no idle client that ${name}`);
 await idle(client);

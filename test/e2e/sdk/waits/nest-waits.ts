@@ -5,7 +5,13 @@ import { NestFactory } from '@nestjs/core';
 import { expecting, type WaitWorld } from './wait-world.js';
 
 const connection = ({ endpoint }: WaitWorld) => {
-  return { endpoints: [endpoint], app: 'shop', cache: false, retry: { base: 50, max: 200 } } as const;
+  return {
+    endpoints: [endpoint],
+    app: 'shop',
+    env: 'dev',
+    cache: false,
+    retry: { base: 50, max: 200 },
+  } as const;
 };
 
 function started(world: WaitWorld): Promise<INestApplicationContext> {

@@ -16,7 +16,8 @@ const client = createClient({
   requestTimeout: '60s',
   retry: { base: 50, max: 200 },
   retryBudget: 1_000,
-  config: { app: 'shop', cache: false, start: { timeout: '60s' } },
+  scope: 'global',
+  config: { app: 'shop', env: 'dev', cache: false, start: { timeout: '60s' } },
   onWarning: () => undefined,
 });
 

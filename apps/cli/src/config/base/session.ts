@@ -1,5 +1,6 @@
 import { type CenterClient, CenterError } from '@conclave/center-api';
 import { CenterConnection } from '../../connection/center-connection.js';
+import { unusedUrlError } from '../../connection/connection-url.js';
 import { type Context } from '../../connection/context-file.js';
 import { addressVariable, contextTls, withStorePort } from '../../connection/context.js';
 import { readCredentials, type UserCredentials } from '../../connection/credentials.js';
@@ -59,6 +60,7 @@ export class ConfigSession {
       throw new UsageError(
         '--center, --endpoints or CONCLAVE_CENTER_URL has credentials or a query; use https://HOST:PORT, and pass credentials with --user',
       );
+    if (environment['CONCLAVE_URL'] && (context ?? given) === undefined) throw unusedUrlError();
     const addresses = context?.centers ?? given ?? [defaultAddress];
     const tls = await (context === undefined
       ? readTls(flags, environment, addresses)

@@ -5,7 +5,7 @@ import { type ConclaveClient } from '../../client.js';
 import { type ConfigClassRef } from '../../config/model/config-class.js';
 import { type ConfigRef } from '../../config/serving/config-ref.js';
 import { resourceNames } from '../../option-names.js';
-import { namesOf } from '../../base/unknown-options.js';
+import { namesOf, unusableOptionError } from '../../base/unknown-options.js';
 import { configProviders } from '../config/config-providers.js';
 import { configServiceAttached, configServiceModules } from '../config-service/config-service.module.js';
 import { Connections } from './connections.js';
@@ -31,7 +31,7 @@ import {
   getResourceToken,
   getStartedToken,
 } from './tokens.js';
-import { checkOptions, choiceNames, chosenConnection, nestOptionWarnings } from './option-checks.js';
+import { checkOptions, choiceNames, chosenConnection } from './option-checks.js';
 
 /** The module of one connection. It is global, but its tokens are private to the SDK. */
 @Module({})
@@ -90,7 +90,7 @@ export class ConclaveModule {
     configClasses: readonly ConfigClassRef<object>[] = [],
     options: FeatureOptions = {},
   ): DynamicModule {
-    const name = chosenConnection('forFeature()', options);
+    const name = chosenConnection(options);
     checkOptions('forFeature()', options, optionNames);
     const providers = [
       { provide: getConclaveToken(name), ...fromClient(name, (client) => client) },
@@ -217,7 +217,7 @@ function checkedAgainst(
   for (const option of ['name', 'isGlobal'] as const) {
     // A JavaScript factory may return nothing.
     if ((made?.[option] ?? used[option]) === used[option]) continue;
-    nestOptionWarnings.report('useFactory of forRootAsync()', option, () => 'pass it next to useFactory');
+    throw unusableOptionError('useFactory of forRootAsync()', option, 'pass it next to useFactory');
   }
   return made;
 }

@@ -26,6 +26,8 @@ export interface Feature<M = unknown> {
   readonly key: symbol;
   /** Called once for each method before any hook. An error fails the start. */
   bind(target: FeatureTarget<M>): void;
+  /** Called instead of `bind` for a class that Nest instantiates for each request. @param method `Class.method`. */
+  bindPerRequest?(metadata: M, connections: Connections, method: string): void;
   /**
    * The name of the decorator, for an error message. Set when the decorator cannot work on a class that Nest
    * instantiates for each request.
@@ -69,7 +71,7 @@ export class ConclaveExplorer {
     releaseSingletons(wrappersOf(this.modules));
     checkMethods(this.wrappers(), { isLazy: false });
     for (const wrapper of this.wrappers()) {
-      if (!wrapper.isDependencyTreeStatic()) this.refuse(wrapper);
+      if (!wrapper.isDependencyTreeStatic()) this.bindPerRequest(wrapper);
       else for (const [feature, target] of this.newTargets(wrapper)) feature.bind(target);
     }
     const { lifecycle, values } = this.connections;
@@ -133,14 +135,18 @@ export class ConclaveExplorer {
     return targets;
   }
 
-  private refuse(wrapper: Wrapper): void {
+  private bindPerRequest(wrapper: Wrapper): void {
     const prototype = (wrapper.metatype as { readonly prototype?: object } | null)?.prototype;
     for (const method of declaredMethods(prototype ?? null)) {
-      for (const { key, onlyStatic } of features().values()) {
-        if (onlyStatic === undefined || metadataOf(key, method) === undefined) continue;
-        throw new InvalidArgumentError(
-          `${onlyStatic} on ${wrapper.name}.${method.name}: Nest creates this class for each request; use a class with the default scope`,
-        );
+      const title = `${wrapper.name}.${method.name}`;
+      for (const feature of features().values()) {
+        const metadata = metadataOf(feature.key, method);
+        if (metadata === undefined) continue;
+        if (feature.onlyStatic !== undefined)
+          throw new InvalidArgumentError(
+            `${feature.onlyStatic} on ${title}: Nest creates this class for each request; use a class with the default scope`,
+          );
+        feature.bindPerRequest?.(metadata, this.connections, title);
       }
     }
   }

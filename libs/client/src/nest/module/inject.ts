@@ -60,7 +60,7 @@ export function InjectConfig(
   configClass: ConfigClassRef<object>,
   options: InjectConfigOptions = {},
 ): InjectDecorator {
-  const connection = chosenConnection('@InjectConfig', options);
+  const connection = chosenConnection(options);
   checkOptions('@InjectConfig', options, configNames);
   const tokenOf = options.as === 'proxy' ? getConfigProxyToken : getConfigToken;
   return inject(tokenOf(configClass, connection));

@@ -1,12 +1,15 @@
 import { decodeInstance, instanceKey } from '@conclave/config-model';
-import { Injectable } from '@nestjs/common';
+import { Injectable, Scope, type Type } from '@nestjs/common';
 import { ScheduleModule } from '@nestjs/schedule';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { type DistributedMutex } from '../../concurrency/locks/mutex.js';
+import { LeaderGuard } from '../leadership/leader-guard.js';
 import { LeaderOnly } from '../leadership/leader-only.js';
+import { OnElected } from '../leadership/role-events.js';
 import { WithLock } from '../locks/with-lock.js';
 import { NestWorld } from '../methods/testing/nest-world.js';
 import { CronOnce } from '../schedules/cron-once.js';
+import { LeaderCron } from '../schedules/leader-cron.js';
 import { ConclaveModule } from './conclave.module.js';
 import { type ConclaveModuleOptions } from './options.js';
 import { clientOptionsOf } from './started-client.js';
@@ -38,14 +41,14 @@ class Billing {
   async yearly(): Promise<void> {}
 }
 
-function start(options: Partial<ConclaveModuleOptions>) {
-  const imports = [ScheduleModule.forRoot(), ConclaveModule.forFeature([], { locks: ['printer'] })];
+function start(options: Partial<ConclaveModuleOptions>, provider: Type = Billing, locks = ['printer']) {
+  const imports = [ScheduleModule.forRoot(), ConclaveModule.forFeature([], { locks })];
   const clientFactory = (all: ConclaveModuleOptions) => {
     const client = clientOptionsOf(all);
     return world.client('', world.clock, client.config, client);
   };
   const identity = { app: 'shop', instanceId: 'pod-1', cache: false } as const;
-  return world.start({ imports, providers: [Billing] }, { ...identity, clientFactory, ...options });
+  return world.start({ imports, providers: [provider] }, { ...identity, clientFactory, ...options });
 }
 
 const [app, env] = ['/conclave/scopes/prod/shop/', '/conclave/scopes/prod/_env/'];
@@ -80,5 +83,48 @@ describe('scopes in a Nest application', () => {
     await expect(start({})).rejects.toThrow('requires an explicit app and env');
     // Nest repeats the failed initialization when it closes the module.
     await world.closeAll().catch(() => undefined);
+  });
+});
+
+describe('a connection with an environment and no scope', () => {
+  const byId = (): string => 'invoice/7';
+
+  function workerWith(decorator: unknown, scope = Scope.DEFAULT): Type {
+    @Injectable({ scope })
+    class Worker {
+      @(decorator as MethodDecorator)
+      async work(): Promise<void> {}
+    }
+    return Worker;
+  }
+
+  it.for<[string, () => Type]>([
+    ["lock 'a'", () => workerWith(WithLock('a'))],
+    ["lock 'a'", () => workerWith(WithLock('a'), Scope.REQUEST)],
+    ['the lock of Worker.work', () => workerWith(WithLock(byId))],
+    ['the lock of Worker.work', () => workerWith(WithLock(byId), Scope.REQUEST)],
+    ["election 'a'", () => workerWith(LeaderOnly('a', { onFollower: 'skip' }))],
+    ["election 'a'", () => workerWith(LeaderOnly('a', { onFollower: 'skip' }), Scope.REQUEST)],
+    ["election 'a'", () => workerWith(OnElected('a'))],
+    ["election 'a'", () => LeaderGuard('a')],
+    ["election 'a'", () => workerWith(LeaderCron('* * * * *', { election: 'a' }))],
+    ["schedule 'a'", () => workerWith(CronOnce('* * * * *', { name: 'a' }))],
+  ])('fails the startup for %s (%#)', async ([subject, provider]) => {
+    await expect(start({ env: 'prod' }, provider(), [])).rejects.toThrow(`${subject} needs a scope`);
+    await world.closeAll().catch(() => undefined);
+  });
+
+  it('fails the startup for an injected lock', async () => {
+    await expect(start({ env: 'prod' }, class {})).rejects.toThrow("lock 'printer' needs a scope");
+  });
+
+  it.for<[() => unknown, Partial<ConclaveModuleOptions>]>([
+    [() => WithLock(byId, { scope: 'global' }), {}],
+    [() => WithLock(byId, { raw: true }), {}],
+    [() => WithLock(byId), { scopes: { locks: { 'invoice/7': { scope: 'app' } } } }],
+  ])('uses a lock that has its own choice (%#)', async ([decorator, options]) => {
+    const Worker = workerWith(decorator());
+    const application = await start({ env: 'prod', ...options }, Worker, []);
+    await expect(application.get<{ work(): Promise<void> }>(Worker).work()).resolves.toBeUndefined();
   });
 });

@@ -47,7 +47,7 @@ export function scopeOptionsIn(options: MigrationOptions): MigrationOptions {
  * Adds a fixed name to the instance report, so that the center can propose its permission before the first
  * use. Returns the scope options of the name.
  *
- * @throws InvalidArgumentError for an unknown connection, an empty name, or a scope that it cannot use.
+ * @throws InvalidArgumentError for an unknown connection, an empty name, or a scope that is missing or unusable.
  */
 export function declareName(
   connections: Connections,
@@ -59,4 +59,23 @@ export function declareName(
   const scoping = { ...scopingOf(connections.options(connection), folder, name), ...own };
   coordinationLogOf(connections.client(connection))?.declare(folder, name, scoping);
   return scoping;
+}
+
+/**
+ * Checks that a lock with a computed name has a scope. If the `scopes` option has one for some locks, only the call
+ * can tell.
+ *
+ * @throws InvalidArgumentError
+ */
+export function checkComputedLock(
+  connections: Connections,
+  connection: string,
+  method: string,
+  own: MigrationOptions & { readonly raw?: boolean },
+): void {
+  const scopes = coordinationLogOf(connections.client(connection))?.scopes;
+  const named = Object.values(connections.options(connection).scopes?.locks ?? {});
+  const isChosen =
+    own.raw === true || [own, scopes?.settings, ...named].some((each) => each?.scope !== undefined);
+  if (!isChosen) scopes?.defaultScope(`the lock of ${method}`);
 }

@@ -1,6 +1,5 @@
-import { type Names, namesOf, OptionWarnings, type Remedies } from '../../base/unknown-options.js';
+import { checkOptionNames, type Names, namesOf, type Remedies } from '../../base/unknown-options.js';
 import { configNames, connectionNames, migrationNames } from '../../option-names.js';
-import { toLog } from './logger.js';
 import { type ConclaveModuleOptions, type ConnectionChoice } from './options.js';
 import { defaultConnection } from './tokens.js';
 import { InvalidArgumentError } from '../../base/errors.js';
@@ -23,29 +22,15 @@ export const moduleNames = namesOf<ConclaveModuleOptions>()({
 
 export const choiceNames = namesOf<ConnectionChoice>()({ connection: true });
 
-/** Decorators run before any connection exists, so their warnings go to Nest's logger. */
-export const nestOptionWarnings = new OptionWarnings(toLog);
-
 const nameRemedy: Remedies = { name: "use 'connection' to select a connection" };
 
+/** @throws InvalidArgumentError for an unknown option. */
 export function checkOptions(place: string, options: unknown, names: Names, remedies = nameRemedy): void {
-  nestOptionWarnings.check(place, options, names, remedies);
+  checkOptionNames(place, options, names, remedies);
 }
 
-/**
- * The connection that the options select. Call it before {@link checkOptions}, which would only warn.
- *
- * @throws InvalidArgumentError for the option `name`, because ignoring it would select another cluster.
- */
-export function chosenConnection(place: string, options: ConnectionChoice): string {
-  rejectNameOption(place, options, "rename it to 'connection'");
+export function chosenConnection(options: ConnectionChoice): string {
   return options.connection ?? defaultConnection;
-}
-
-/** @throws InvalidArgumentError if the options have a `name`, with which `forRoot` names a connection. */
-export function rejectNameOption(place: string, options: object, remedy: string): void {
-  if (Reflect.get(options, 'name') !== undefined)
-    throw new InvalidArgumentError(`${place} has no option 'name'; ${remedy}`);
 }
 
 /**

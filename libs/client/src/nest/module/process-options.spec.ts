@@ -103,7 +103,7 @@ describe('an application without a URL', () => {
 });
 
 describe('a test with the real URL', () => {
-  beforeEach(() => void vi.stubEnv('CONCLAVE_URL', url));
+  beforeEach(() => void vi.stubEnv('CONCLAVE_URL', url).stubEnv('VITEST', 'true'));
 
   it('does not connect after the preload has ignored the URL, unless it sets its own', async () => {
     ignoreUrl(process.env);
@@ -114,7 +114,22 @@ describe('a test with the real URL', () => {
     await createClient().close();
   });
 
-  it('warns without the preload, and prefers its variables to the release', async () => {
+  it('must say whether it is one if only NODE_ENV suggests that', async () => {
+    const { argv } = process;
+    process.argv = ['node', '/app/main.js'];
+    onTestFinished(() => void (process.argv = argv));
+    vi.stubEnv('VITEST', undefined).stubEnv('NODE_ENV', 'test');
+    await expect(start(appModule({}))).rejects.toThrow(/CONCLAVE_PRELOAD=on.*CONCLAVE_PRELOAD=off/);
+    vi.stubEnv('CONCLAVE_PRELOAD', 'off');
+    await expect(mutexOf(await start(appModule({}))).acquire()).rejects.toThrow(
+      'a test ignores CONCLAVE_URL',
+    );
+    vi.stubEnv('CONCLAVE_PRELOAD', 'on');
+    expect((await withProcessOptions({}, 'connection')).endpoints).toBeUndefined();
+  });
+
+  it('prefers its variables to the release if it connects', async () => {
+    vi.stubEnv('CONCLAVE_PRELOAD', 'on');
     vi.stubEnv('DB_NAME', 'test').stubEnv('DB_HOST', 'localhost').stubEnv('USER', 'me');
     const codes: string[] = [];
     const given: ConclaveModuleOptions = { app: 'shop', onWarning: ({ code }) => codes.push(code) };
@@ -124,7 +139,7 @@ describe('a test with the real URL', () => {
     onTestFinished(() => client.close());
     expect((await client.config.ref(Settings)).value).toEqual({ greeting: 'released', name: 'test' });
     expect(client.config.current('env')?.tree).toMatchObject({ db: { host: 'localhost' }, user: 'real' });
-    expect(codes).toEqual(['test-connected']);
+    expect(codes).toEqual([]);
   });
 
   it.for(['before', 'after'])('uses a fake that is imported %s an unchanged AppModule', async (order) => {
@@ -135,7 +150,6 @@ describe('a test with the real URL', () => {
     expect(module.get(Jobs).settings.value['greeting']).toBe('fake');
     await module.get(TestConclave).publish('env', { GREETING: 'changed' });
     expect(module.get(ConfigService).get('GREETING')).toBe('changed');
-    expect(logs.has('this test connects')).toBe(false);
   });
 
   it('does not take a cron runner as a constructor argument', async () => {

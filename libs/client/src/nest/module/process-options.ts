@@ -1,18 +1,17 @@
 import { type ConfigValue } from '@conclave/config-model';
 import { InvalidArgumentError } from '../../base/errors.js';
-import { type ConnectionWarning, nodeHost } from '../../base/host.js';
+import { type ConnectionWarning } from '../../base/host.js';
 import { type Connect, hostOf } from '../../client.js';
 import { internal, namespaceName, type ProcessWiring } from '../../config/model/config-options.js';
 import { filesIn } from '../../process/application-files.js';
 import { joinInstance, sharedInstanceIn } from '../../process/instance-channel.js';
-import { isReleased, isUrlIgnored } from '../../process/marks.js';
+import { isReleased } from '../../process/marks.js';
 import { planOf, type ProcessPlan, variableLookup } from '../../process/process-plan.js';
 import { isTest, processFacts } from '../../process/process-role.js';
-import { urlOf, whyNoUrl } from '../../process/process-url.js';
+import { checkTestMode, isUrlIgnored, urlOf, whyNoUrl } from '../../process/process-url.js';
 import { liveSource, type LiveSourceOption } from '../config-service/live-variables.js';
 import { variableSourceOf } from '../config-service/variable-source.js';
 import { memoryConnection, missingConnection } from './local-store.js';
-import { toLog } from './logger.js';
 import { type ConclaveModuleOptions } from './options.js';
 
 /** The key of the store that replaces the network. */
@@ -38,21 +37,15 @@ export async function withProcessOptions(
   if (!['fail', 'memory'].includes(given.localCoordination ?? 'fail'))
     throw new InvalidArgumentError("localCoordination: must be 'fail' or 'memory'");
   const warn: Warn = (code, message) => {
-    // Nest's testing module hides warnings in the log.
-    const isHidden = code === 'test-connected' && given.onWarning === toLog;
-    if (user === 'connection') (isHidden ? nodeHost : hostOf(given)).warn({ code, message });
+    if (user === 'connection') hostOf(given).warn({ code, message });
   };
   const usesUrl = (given.endpoints ?? given.clientFactory) === undefined;
   const options = withLiveVariables(given, usesUrl, warn);
   if (!usesUrl) return options;
+  checkTestMode(processFacts());
   if (urlOf(process.env) === undefined) return withLocalValues(options, warn);
   const joined = await withSharedInstance(options, warn);
   if (!isTest(processFacts())) return joined;
-  if (process.env['CONCLAVE_PRELOAD'] !== 'on')
-    warn(
-      'test-connected',
-      'this test connects through CONCLAVE_URL, so it reads real releases and joins real locks, elections and schedules; import TestConclaveModule, unset the variable, or confirm with CONCLAVE_PRELOAD=on',
-    );
   return { ...joined, [internal]: { ...joined[internal], localValue: ownVariables(options) } };
 }
 
@@ -84,7 +77,7 @@ function withLiveVariables(options: ConclaveModuleOptions, usesUrl: boolean, war
 
 function withLocalValues(options: ConclaveModuleOptions, warn: Warn): ProcessOptions {
   const reason = whyNoUrl(process.env);
-  if (options.start?.mode !== 'defaults' && !isUrlIgnored(process.env))
+  if (options.start?.mode !== 'defaults' && !isUrlIgnored(processFacts()))
     throw new InvalidArgumentError(
       `endpoints: is missing, and ${reason}; pass endpoints, or set the variable to the output of \`conclave tokens create APP --url\` (the commands of \`conclave run\` and \`conclave lock\` inherit it only with --pass-credentials); to start on local values, pass start: { mode: 'defaults' }`,
     );

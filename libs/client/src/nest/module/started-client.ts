@@ -4,7 +4,8 @@ import { durationMs } from '../../base/duration.js';
 import { ConfigUnavailableError, InvalidArgumentError } from '../../base/errors.js';
 import { type Clock, nodeRuntime } from '../../base/runtime.js';
 import { Stop } from '../../base/stop.js';
-import { type ClientOptions, type ConclaveClient, assembleClient, optionWarningsOf } from '../../client.js';
+import { checkOptionNames } from '../../base/unknown-options.js';
+import { type ClientOptions, type ConclaveClient, assembleClient } from '../../client.js';
 import { stepsOf } from '../../base/application-phase.js';
 import { type ConfigOptions, internal, isUpManual } from '../../config/model/config-options.js';
 import { configNames } from '../../option-names.js';
@@ -98,7 +99,7 @@ function checkModuleOptions(options: ConclaveModuleOptions): void {
     );
   // Without an `app`, the client's own `config` option is passed on and takes effect.
   const names = options.app === undefined ? { ...moduleNames, config: configNames } : moduleNames;
-  optionWarningsOf(options).check('ConclaveModule', options, names, {
+  checkOptionNames('ConclaveModule', options, names, {
     connection: "use 'name' to name this connection",
     config: "pass its options at the top level, such as { app: 'shop' }",
   });

@@ -1,0 +1,72 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { type Environment, ignoreUrl } from './marks.js';
+import { type ProcessFacts } from './process-role.js';
+import { checkTestMode, isUrlIgnored } from './process-url.js';
+
+const CONCLAVE_URL = 'conclave://127.0.0.1:1?env=prod&app=shop';
+
+const factsOf = (environment: Environment): ProcessFacts => ({
+  environment,
+  script: '/app/main.js',
+  isMainThread: true,
+});
+
+describe('the URL of a test', () => {
+  it.each<[Environment, boolean]>([
+    [{ VITEST: 'true' }, true],
+    [{ JEST_WORKER_ID: '1' }, true],
+    [{ NODE_TEST_CONTEXT: 'child-v8' }, true],
+    [{ VITEST: 'true', CONCLAVE_PRELOAD: 'off' }, true],
+    [{ VITEST: 'true', CONCLAVE_PRELOAD: 'off', CONCLAVE_RUN_INSTANCE: '{}' }, true],
+    [{ VITEST: 'true', CONCLAVE_PRELOAD: 'on' }, false],
+    [{ NODE_ENV: 'test', CONCLAVE_PRELOAD: 'off' }, true],
+    [{ NODE_ENV: 'test', CONCLAVE_PRELOAD: 'off', CONCLAVE_RUN_INSTANCE: '{}' }, false],
+    [{ NODE_ENV: 'test' }, false],
+    [{ CONCLAVE_PRELOAD: 'off' }, false],
+  ])('that is inherited with %j is ignored: %s', (variables, expected) => {
+    expect(isUrlIgnored(factsOf({ ...variables, CONCLAVE_URL }), CONCLAVE_URL)).toBe(expected);
+  });
+
+  it('is used if the test has set it, also in a worker of a preloaded runner', () => {
+    expect(isUrlIgnored(factsOf({ VITEST: 'true', CONCLAVE_URL }), '')).toBe(false);
+    const runner: Environment = { CONCLAVE_URL: 'conclave://127.0.0.1:2' };
+    ignoreUrl(runner);
+    expect(isUrlIgnored(factsOf({ ...runner, VITEST: 'true', CONCLAVE_URL }), CONCLAVE_URL)).toBe(false);
+  });
+
+  it('is ignored if the application has loaded it from .env', () => {
+    const [previous, folder] = [process.cwd(), mkdtempSync(join(tmpdir(), 'process-url-'))];
+    onTestFinished(() => {
+      process.chdir(previous);
+      rmSync(folder, { recursive: true });
+    });
+    writeFileSync(join(folder, '.env'), `CONCLAVE_URL="${CONCLAVE_URL}"`);
+    process.chdir(folder);
+    expect(isUrlIgnored(factsOf({ VITEST: 'true', CONCLAVE_URL }), '')).toBe(true);
+    expect(isUrlIgnored(factsOf({ CONCLAVE_URL }), '')).toBe(false);
+  });
+});
+
+describe('NODE_ENV=test', () => {
+  it.each<Environment>([{}, { CONCLAVE_PRELOAD: 'tool' }])(
+    'needs a decision with a URL and %j',
+    (variables) => {
+      expect(() => checkTestMode(factsOf({ NODE_ENV: 'test', CONCLAVE_URL, ...variables }))).toThrow(
+        /CONCLAVE_PRELOAD=on.*CONCLAVE_PRELOAD=off/,
+      );
+    },
+  );
+
+  it.each<Environment>([
+    { CONCLAVE_URL: '' },
+    { VITEST: 'true' },
+    { CONCLAVE_PRELOAD: 'on' },
+    { CONCLAVE_PRELOAD: 'off' },
+    { CONCLAVE_RUN_INSTANCE: '{}' },
+  ])('needs none with %j', (variables) => {
+    expect(() => checkTestMode(factsOf({ NODE_ENV: 'test', CONCLAVE_URL, ...variables }))).not.toThrow();
+  });
+});
