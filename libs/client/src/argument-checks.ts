@@ -1,6 +1,6 @@
 import { InvalidArgumentError } from './base/errors.js';
 import { HeldStore } from './base/held-store.js';
-import { areKnown, type OptionWarnings } from './base/unknown-options.js';
+import { areKnown, type OptionWarnings, unknownOptionError } from './base/unknown-options.js';
 import { type ConclaveClient } from './client.js';
 import { Election } from './concurrency/elections/election.js';
 import { HeldClaim } from './concurrency/claims/held-claim.js';
@@ -31,6 +31,8 @@ interface Parameter {
 /** `rejects` is true for methods that return a promise. All other methods throw. */
 interface Signature {
   readonly rejects: boolean;
+  /** True for a method that releases something, which an unknown option must not prevent. */
+  readonly isRelease?: boolean;
   readonly parameters: readonly Parameter[];
 }
 
@@ -72,6 +74,10 @@ const configClass: Parameter = {
 
 const promises = (...parameters: readonly Parameter[]): Signature => ({ rejects: true, parameters });
 const gives = (...parameters: readonly Parameter[]): Signature => ({ rejects: false, parameters });
+const releases = (...parameters: readonly Parameter[]): Signature => ({
+  ...promises(...parameters),
+  isRelease: true,
+});
 
 interface Checked {
   readonly methods: object;
@@ -101,7 +107,7 @@ const itself = (instance: object): object => instance;
 const namespaceOf = (instance: object): object => Reflect.get(instance, 'names') as object;
 const contextOf = (instance: object): object => Reflect.get(instance, 'context') as object;
 
-/** Sends the warnings about options of a client's methods to that client. */
+/** Enables the check for unknown options on a client's methods. Those that release something warn instead of throwing. */
 export function attachOptionWarnings(client: ConclaveClient, warnings: OptionWarnings): void {
   const { kv, locks, elections, config, store, cluster } = client;
   for (const owner of [namespaceOf(kv), contextOf(locks), contextOf(elections), config, store, cluster])
@@ -134,7 +140,7 @@ const storeMethods = (): readonly Checked[] => [
     txn: promises(unchecked, options),
     compact: promises(unchecked, options),
     leaseGrant: promises(unchecked, options),
-    leaseRevoke: promises(unchecked, options),
+    leaseRevoke: releases(unchecked, options),
     leaseTimeToLive: promises(unchecked, options),
     leaseLeases: promises(options),
   }),
@@ -158,7 +164,7 @@ const storeMethods = (): readonly Checked[] => [
     grant: promises(options),
     adopt: promises(whole('id'), options),
     grantOnce: promises(unchecked, options),
-    revoke: promises(whole('id'), options),
+    revoke: releases(whole('id'), options),
     timeToLive: promises(whole('id'), options),
     list: promises(options),
   }),
@@ -185,7 +191,7 @@ const lockMethods = (): readonly Checked[] => [
   }),
   checked(LiveLeadership.prototype, methodOptions.leadership, contextOf, {
     proclaim: promises(value('value'), options),
-    resign: promises(options),
+    resign: releases(options),
   }),
   checked(Elections.prototype, methodOptions.elections, contextOf, {
     election: gives(text('name'), options),
@@ -244,7 +250,7 @@ let isDone = false;
 
 /**
  * After the first client was made, methods of the SDK refuse arguments that their types forbid, which plain
- * JavaScript can pass by mistake. The error names the argument. They also warn of unknown options.
+ * JavaScript can pass by mistake. The error names the argument. They also reject unknown options.
  */
 export function checkArgumentsOfMethods(): void {
   if (isDone) return;
@@ -271,33 +277,29 @@ export function checkClientOptions(given: unknown): void {
   if (refusal !== undefined) throw refusal;
 }
 
-/** The options of the running call. A method that passes them on, as `get` does to `range`, causes no second warning. */
-let inspected: unknown;
-
 function checkMethods({ methods, signatures, known, ownerOf }: Checked): void {
   for (const [name, signature] of Object.entries(signatures)) {
     const method: unknown = Reflect.get(methods, name);
     if (typeof method !== 'function') continue;
-    const { rejects, parameters } = signature;
+    const { rejects, isRelease = false, parameters } = signature;
     const names = known.names[name];
     const place = `${known.label}.${name}()`;
     const optionsAt = parameters.length - 1;
+    const optionError = (instance: unknown, own: unknown): InvalidArgumentError | undefined => {
+      if (names === undefined || areKnown(own, names)) return undefined;
+      const warnings = warningsByOwner.get(ownerOf(instance as never));
+      if (warnings === undefined) return undefined;
+      if (!isRelease) return unknownOptionError(place, own, names, known.remedies);
+      warnings.check(place, own, names);
+      return undefined;
+    };
     const guarded = function (this: unknown, ...given: unknown[]): unknown {
-      const refusal = refusalOf(parameters, given);
+      const refusal = refusalOf(parameters, given) ?? optionError(this, given[optionsAt]);
       if (refusal !== undefined && rejects) return Promise.reject(refusal);
       if (refusal !== undefined) throw refusal;
       // JavaScript callers also write null for an option that they leave out.
       const passed = given.includes(null) ? given.map((one) => one ?? undefined) : given;
-      const own = given[optionsAt];
-      if (names === undefined || areKnown(own, names) || own === inspected)
-        return Reflect.apply(method, this, passed);
-      warningsByOwner.get(ownerOf(this as never))?.check(place, own, names, known.remedies);
-      inspected = own;
-      try {
-        return Reflect.apply(method, this, passed);
-      } finally {
-        inspected = undefined;
-      }
+      return Reflect.apply(method, this, passed);
     };
     Object.defineProperty(methods, name, { value: guarded, writable: true, configurable: true });
   }

@@ -13,7 +13,7 @@ const Main = configClass<{ database?: unknown }>({
 
 function clientOf(center: FakeCenter, cache: MemoryCache, endpoints: string[]): ConclaveClient {
   const network = { connection$: NEVER, ready: () => Promise.resolve(), close: () => undefined };
-  const config = { app: 'shop', cache, report: false, environment: {} };
+  const config = { app: 'shop', env: 'dev', cache, report: false, environment: {} };
   return assembleClient(
     { endpoints, config, clock: center.clock, onWarning: (warning) => center.warnings.push(warning) },
     () => ({ store: center.store, network }),

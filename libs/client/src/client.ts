@@ -24,7 +24,7 @@ import { attachStoreTime, StoreTime } from './base/store-time.js';
 import { type TelemetryOptions } from './base/telemetry-options.js';
 import { telemetryOf } from './base/telemetry.js';
 import { type TransportFactory } from './base/transport.js';
-import { OptionWarnings } from './base/unknown-options.js';
+import { checkOptionNames, OptionWarnings, unknownOptionError } from './base/unknown-options.js';
 import { AcquisitionGate } from './concurrency/claims/acquisition-gate.js';
 import { type CloseTimes, closeTimes, drainAndClose } from './concurrency/claims/closing.js';
 import { type ConcurrencyContext } from './concurrency/claims/context.js';
@@ -177,13 +177,8 @@ const backgroundClock: Clock = {
  */
 export function createClient(given: ClientOptions = {}): ConclaveClient {
   checkClientOptions(given);
-  optionWarningsOf(given).check('createClient()', given, clientNames);
+  checkOptionNames('createClient()', given, clientNames);
   return assembleClient(given);
-}
-
-/** Warns through the logger that a client with these options has. */
-export function optionWarningsOf(options: ClientOptions): OptionWarnings {
-  return new OptionWarnings((warning) => hostOf(options).warn(warning));
 }
 
 export type Connect = (...parts: Parameters<typeof remoteNetwork>) => {
@@ -298,7 +293,7 @@ export class StoreClient implements ConclaveClient {
   ) {
     checkArgumentsOfMethods();
     const identity = { app: config?.app, env: config?.env, username: network.username };
-    const scopes = new Scopes({ scope, migrateFrom, keyPrefix, ...identity }, host);
+    const scopes = new Scopes({ scope, migrateFrom, keyPrefix, ...identity });
     const { hold, ...unheld } = host;
     this.holds = new CountedHold(() => hold?.() ?? (() => undefined));
     this.host = hold === undefined ? unheld : { ...unheld, hold: () => this.holds.hold() };
@@ -423,7 +418,8 @@ export class StoreClient implements ConclaveClient {
   }
 
   ready(options: ReadyOptions = {}): Promise<void> {
-    this.optionWarnings.check('client.ready()', options, readyNames);
+    const error = unknownOptionError('client.ready()', options, readyNames);
+    if (error !== undefined) return Promise.reject(error);
     return heldUntil(this.host, () => this.connected(options));
   }
 

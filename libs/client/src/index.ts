@@ -21,7 +21,6 @@ export {
   type JobWarning,
   type OptionWarning,
   type RegistrationWarning,
-  type ScopeWarning,
   type SemaphoreWarning,
   type WatchWarning,
 } from './base/host.js';

@@ -23,7 +23,7 @@ import { type Services } from './services/services.js';
 import { type Topics } from './services/topics.js';
 import { type Watches } from './watch/watches.js';
 
-/** The options of an object's methods. `label` names the object in warnings. */
+/** The options of an object's methods. `label` names the object in errors. */
 export interface MethodOptions {
   readonly label: string;
   readonly names: Readonly<Record<string, Names | undefined>>;
@@ -150,6 +150,8 @@ const attempt = { signal: true, onQueued: true } as const;
 const acquire = { ...attempt, wait: true } as const;
 const participate = { value: true, cooldown: true, drain: true } as const;
 const once = { ...migrationNames, ttl: true } as const;
+const ofLock = 'pass it to mutex(), semaphore() or rwlock()';
+const ofElection = 'pass it to election()';
 
 export const methodOptions = {
   store: methodsOf<Required<KvStore>>('store')({
@@ -170,7 +172,9 @@ export const methodOptions = {
     call: { ...call, endpoint: true },
     snapshot: call,
   }),
-  kv: methodsOf<Kv>('kv')({
+  kv: methodsOf<Kv>('kv', {
+    ttl: 'a key expires with its lease, so pass { lease } from leases.grant({ ttl })',
+  })({
     get: { ...readNames, ...call },
     range: { ...rangeNames, ...call },
     put: { ...putNames, ...call },
@@ -203,7 +207,7 @@ export const methodOptions = {
     rwlock: lock,
     session: { ttl: true, margin: true, ...call },
   }),
-  lock: methodsOf<DistributedMutex>('lock', { ttl: 'pass it to mutex(), semaphore() or rwlock()' })({
+  lock: methodsOf<DistributedMutex>('lock', { ttl: ofLock, scope: ofLock })({
     acquire,
     tryAcquire: attempt,
     run: { ...acquire, abortGrace: true, maxHold: true },
@@ -214,7 +218,7 @@ export const methodOptions = {
   handle: methodsOf<Held>('handle')({ guardTxn: call, verify: call }),
   leadership: methodsOf<Leadership>('leadership')({ proclaim: call, resign: { to: true, drain: true } }),
   elections: methodsOf<Elections>('elections', { wait: 'pass it to campaign()' })({ election: lock }),
-  election: methodsOf<Election>('election', { ttl: 'pass it to election()' })({
+  election: methodsOf<Election>('election', { ttl: ofElection, scope: ofElection })({
     campaign: { ...acquire, value: true },
     leader: reading,
     candidates: call,

@@ -31,9 +31,9 @@ describe('CONCLAVE_URL', () => {
 
   it.for([url, 'malformed'])('is disabled by explicit endpoints (%#)', (value) => {
     vi.stubEnv('CONCLAVE_URL', value);
-    const given = { endpoints: ['127.0.0.1:3'], config: { app: 'shop' } };
+    const given = { endpoints: ['127.0.0.1:3'], config: { app: 'shop', env: 'dev' } };
     expect(resolveOptions(given)).toEqual(given);
-    expect(clientOptionsOf({ endpoints: given.endpoints, app: 'shop' })).toEqual(given);
+    expect(clientOptionsOf({ endpoints: given.endpoints, app: 'shop', env: 'dev' })).toEqual(given);
   });
 
   it('is overridden by each other option', () => {
@@ -51,6 +51,12 @@ describe('CONCLAVE_URL', () => {
     [' ', {}, 'CONCLAVE_URL is not set; pass endpoints'],
     [`${url}&tls=1`, {}, 'CONCLAVE_URL is invalid: parameter 6 is unknown'],
     ['conclave://127.0.0.1:1', { config: { env: 'dev' } }, 'config.app: is missing'],
+    [
+      'conclave://127.0.0.1:1?app=shop',
+      {},
+      "env: is missing for the app 'shop'; pass it next to app, or add env=NAME",
+    ],
+    [url, { endpoints: ['127.0.0.1:1'], config: { app: 'shop' } }, "env: is missing for the app 'shop'"],
   ] as const)('explains why no client can be created (%#)', ([value, options, message]) => {
     vi.stubEnv('CONCLAVE_URL', value);
     expect(() => createClient(options)).toThrow(InvalidArgumentError);
@@ -78,7 +84,7 @@ describe('endpoints from an Observable', () => {
   it('are accepted when the Observable already has a subscriber', async () => {
     const endpoints = new BehaviorSubject<readonly string[]>([]);
     endpoints.subscribe();
-    await using client = createClient({ endpoints, config: { app: 'shop', cache: false } });
+    await using client = createClient({ endpoints, config: { app: 'shop', env: 'dev', cache: false } });
     expect(client.config).toBeDefined();
   });
 

@@ -2,6 +2,7 @@ import { appKeyFor, type ConnectionUrl, type ScopeKind } from '@conclave/config-
 import { randomUUID } from 'node:crypto';
 import { isObservable, type Observable } from 'rxjs';
 import { InvalidArgumentError } from './base/errors.js';
+import { testTransport, type TransportFactory } from './base/transport.js';
 import { type ConfigOptions, internal, type InternalConfigOptions } from './config/model/config-options.js';
 import { currentPreloaded } from './config/model/preloaded.js';
 import { urlOf, whyNoUrl } from './process/process-url.js';
@@ -13,12 +14,17 @@ import { thisProcess } from './process/this-process.js';
 interface GivenOptions extends Pick<NetworkOptions, 'endpoints' | 'auth'> {
   readonly scope?: ScopeKind;
   readonly keyPrefix?: string;
+  readonly transport?: TransportFactory;
   readonly config?: Partial<ConfigOptions>;
 }
 
 interface ResolvedOptions extends Pick<RemoteOptions, 'endpoints' | 'auth' | 'defaultCa' | typeof fromUrl> {
   readonly scope?: ScopeKind;
   readonly config: ConfigOptions | undefined;
+}
+
+function isTestTransport(transport: TransportFactory | undefined): boolean {
+  return transport !== undefined && testTransport in transport;
 }
 
 /**
@@ -31,7 +37,7 @@ export function connectionUrlOf({ endpoints }: Pick<GivenOptions, 'endpoints'>):
   return endpoints === undefined ? urlOf(environment()) : undefined;
 }
 
-/** A key prefix applies only to global names, so it overrides the URL's scope. */
+/** A key prefix applies only to global names, which the URL's scope would move. So such a client chooses its own. */
 export function scopeOptionOf(given: GivenOptions, url: ConnectionUrl | undefined): { scope?: ScopeKind } {
   const scope = given.scope ?? (given.keyPrefix ? undefined : url?.scope);
   return scope === undefined ? {} : { scope };
@@ -47,13 +53,18 @@ export function resolveOptions(given: GivenOptions): ResolvedOptions {
     );
   }
   const auth = given.auth ?? (url?.token === undefined ? undefined : credentialsIn(url.token));
+  const config = configOf(given.config, url);
+  if (config !== undefined && config.env === undefined && !isTestTransport(given.transport))
+    throw new InvalidArgumentError(
+      `env: is missing for the app '${config.app}'; pass it next to app${url === undefined ? '' : ', or add env=NAME to CONCLAVE_URL'}. An application that was deployed without it runs in 'dev'`,
+    );
   return {
     endpoints,
     ...(url === undefined ? {} : { [fromUrl]: true }),
     ...(auth === undefined ? {} : { auth }),
     ...(url && { defaultCa: url.ca?.join('\n') }),
     ...scopeOptionOf(given, url),
-    config: withPreloaded(configOf(given.config, url), endpoints),
+    config: withPreloaded(config, endpoints),
   };
 }
 

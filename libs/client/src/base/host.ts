@@ -22,7 +22,6 @@ export type ClientWarning =
   | LockWarning
   | OptionWarning
   | RegistrationWarning
-  | ScopeWarning
   | SemaphoreWarning;
 
 export interface KeepAliveWarning {
@@ -62,8 +61,6 @@ export interface ConnectionWarning {
     | 'store-went-back'
     /** `ConclaveModule` has no URL, and uses local values. */
     | 'started-without-url'
-    /** A test connects through `CONCLAVE_URL`. */
-    | 'test-connected'
     /** `liveVariables` has a name that no release may set. */
     | 'variable-not-permitted'
     /** A client in the command of `conclave run` differs from the instance that it belongs to. */
@@ -105,11 +102,11 @@ export interface LockWarning {
   readonly message: string;
 }
 
-/** An option has no effect, because it is misspelled or belongs to another function. */
+/** A call that releases, resigns or stops has ignored an unknown option. All other calls throw for one. */
 export interface OptionWarning {
   readonly code: 'unknown-option';
   readonly message: string;
-  /** The function or decorator that received the option. */
+  /** The method that received the option. */
   readonly place: string;
   /** A nested option has its path, such as `retry.base`. */
   readonly option: string;
@@ -121,12 +118,6 @@ export interface RegistrationWarning {
   readonly message: string;
   /** The name of the service. */
   readonly name: string;
-}
-
-/** A client has an environment but no scope, so its locks and elections are shared with other environments. */
-export interface ScopeWarning {
-  readonly code: 'scope-missing';
-  readonly message: string;
 }
 
 /** Callers use different limits for one semaphore. The number of holders never exceeds the largest. */

@@ -131,3 +131,6 @@ export interface TlsOptions {
  * @throws InvalidArgumentError when the endpoint is not an address.
  */
 export type TransportFactory = (endpoint: string, options: TransportOptions) => Transport;
+
+/** Marks the transport of a test's own member, whose clients default to the environment `dev`. */
+export const testTransport = Symbol.for('@conclave/client/test-transport');

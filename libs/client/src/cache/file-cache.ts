@@ -8,7 +8,7 @@ import { decodeCachedState, encodeCachedState, type SecretHandling } from './cac
 import { type CachedState, type CacheStore, type PinnedState } from './cache-store.js';
 import { DefaultFolder, UntrustedFolderError } from './default-folder.js';
 import { decodePinned, pinnedText } from './pinned-format.js';
-import { namesOf, processOptionWarnings } from '../base/unknown-options.js';
+import { checkOptionNames, namesOf } from '../base/unknown-options.js';
 
 export interface FileCacheOptions {
   /**
@@ -42,7 +42,7 @@ const optionNames = namesOf<FileCacheOptions>()({
  * @throws InvalidArgumentError when `key` does not have 32 bytes.
  */
 export function fileCache(options: FileCacheOptions = {}): CacheStore {
-  processOptionWarnings.check('fileCache()', options, optionNames);
+  checkOptionNames('fileCache()', options, optionNames);
   return new FileCache(options);
 }
 

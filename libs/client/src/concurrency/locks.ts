@@ -1,6 +1,7 @@
 import { inspect } from 'node:util';
 import { multiLockSegment, semaphoreSegment } from '@conclave/config-model';
 import { type Duration } from '../base/duration.js';
+import { InvalidArgumentError } from '../base/errors.js';
 import { leaseTimes } from '../lease/leases.js';
 import { type Target } from './claims/acquisition.js';
 import { type ConcurrencyContext } from './claims/context.js';
@@ -121,9 +122,7 @@ export class Locks {
    * Opens a session with its own lease. Locks attached to it are lost together, and released together when it closes.
    */
   async session(options: SessionOptions = {}): Promise<Session> {
-    // An unknown option has already caused a warning, which `grant` would repeat.
-    const { ttl, margin, signal, timeoutMs } = options;
-    const lease = await this.context.leases.grant({ ttl, margin, signal, timeoutMs });
+    const lease = await this.context.leases.grant(options);
     return this.context.log.opened(new LiveSession(lease));
   }
 }
@@ -167,19 +166,12 @@ function newClaimId(session: LiveSession): string {
 
 type QueueKind = 'locks' | 'rwlocks' | 'elections';
 
-function releaseOnExitOf(
-  { warnOnce }: ConcurrencyContext,
-  { session, releaseOnExit: given }: LockOptions,
-  byDefault: boolean,
-): ReleaseOnExit {
+function releaseOnExitOf({ session, releaseOnExit: given }: LockOptions, byDefault: boolean): ReleaseOnExit {
   // The application may resume its own session in another process.
   if (session !== undefined) return false;
   const value: unknown = given ?? byDefault;
   if (typeof value === 'boolean' || value === 'always') return value;
-  const option = 'releaseOnExit';
-  const message = `${option}: is ${inspect(value)}, which counts as ${Boolean(value)}; use true, false or 'always'`;
-  warnOnce(option, { code: 'unknown-option', message, place: 'a lock or election', option });
-  return Boolean(value);
+  throw new InvalidArgumentError(`releaseOnExit: is ${inspect(value)}, and must be true, false or 'always'`);
 }
 
 function target(
@@ -204,7 +196,7 @@ function target(
     places: 1,
     localQueue: `${owner} ${prefix}`,
     reentry: options.reentry ?? 'refuse',
-    releaseOnExit: releaseOnExitOf(context, options, kind === 'elections'),
+    releaseOnExit: releaseOnExitOf(options, kind === 'elections'),
     value: options.value ?? context.host.identity,
     ttlMs,
     marginMs,

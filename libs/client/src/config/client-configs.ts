@@ -328,7 +328,7 @@ export class ClientConfigs implements Configs {
     const { settings, context, classes, declarations, startup, delivery, reporter, outcomes } = this;
     if (settings === undefined) {
       throw new InvalidArgumentError(
-        "config: this client has no app; pass createClient({ config: { app: '…' } })",
+        "config: this client has no app; pass createClient({ config: { app: '…', env: '…' } })",
       );
     }
     if (this.reading !== undefined) return this.reading;

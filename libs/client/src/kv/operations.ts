@@ -1,5 +1,5 @@
 import { type LeaseId, type Revision } from '../base/entry.js';
-import { namesOf, processOptionWarnings, type Names } from '../base/unknown-options.js';
+import { checkOptionNames, namesOf, type Names } from '../base/unknown-options.js';
 import { type Key, type RangeSelection, type Value } from '../base/key-range.js';
 import { type TxnBuilder } from './txn.js';
 
@@ -73,7 +73,7 @@ export const putNames = namesOf<PutOptions>()({
 export const deleteNames = namesOf<DeleteOptions>()({ ...selectionNames, prevKv: true });
 
 function checked<O>(place: string, options: O, names: Names): O {
-  processOptionWarnings.check(place, options, names);
+  checkOptionNames(place, options, names);
   return options;
 }
 

@@ -1,5 +1,5 @@
 import { InvalidArgumentError } from '../base/errors.js';
-import { namesOf, processOptionWarnings } from '../base/unknown-options.js';
+import { checkOptionNames, namesOf } from '../base/unknown-options.js';
 import { internalsOf } from '../config/config-internals.js';
 import { type Configs } from '../config/configs.js';
 import { type ConfigClassRef } from '../config/model/config-class.js';
@@ -59,7 +59,7 @@ export async function livePgPool<Driver extends { readonly Pool: new (options: n
   options: LivePoolOptions<Driver, ConstructorParameters<Driver['Pool']>[0]>,
 ): Promise<InstanceType<Driver['Pool']>> {
   const feature = 'livePgPool()';
-  processOptionWarnings.check(feature, options, optionNames);
+  checkOptionNames(feature, options, optionNames);
   const pg = options.driver as unknown as Partial<Pg> | undefined;
   if (typeof pg?.Pool !== 'function')
     throw new InvalidArgumentError(`${feature}: pass the package as driver, after import pg from 'pg'`);
@@ -92,7 +92,7 @@ export async function liveMysqlPool<Driver extends { readonly createPool: (optio
   options: LivePoolOptions<Driver, Parameters<Driver['createPool']>[0]>,
 ): Promise<ReturnType<Driver['createPool']>> {
   const feature = 'liveMysqlPool()';
-  processOptionWarnings.check(feature, options, optionNames);
+  checkOptionNames(feature, options, optionNames);
   const mysql = options.driver as unknown as Mysql | undefined;
   if (!('promise' in (mysql?.Pool?.prototype ?? {})))
     throw new InvalidArgumentError(

@@ -6,7 +6,7 @@ import { type Environment, ignoreUrl } from './marks.js';
 import { type ProcessFacts } from './process-role.js';
 import { checkTestMode, isUrlIgnored } from './process-url.js';
 
-const CONCLAVE_URL = 'conclave://127.0.0.1:1?env=prod&app=shop';
+const url = 'conclave://127.0.0.1:1?env=prod&app=shop';
 
 const factsOf = (environment: Environment): ProcessFacts => ({
   environment,
@@ -27,14 +27,14 @@ describe('the URL of a test', () => {
     [{ NODE_ENV: 'test' }, false],
     [{ CONCLAVE_PRELOAD: 'off' }, false],
   ])('that is inherited with %j is ignored: %s', (variables, expected) => {
-    expect(isUrlIgnored(factsOf({ ...variables, CONCLAVE_URL }), CONCLAVE_URL)).toBe(expected);
+    expect(isUrlIgnored(factsOf({ ...variables, CONCLAVE_URL: url }), url)).toBe(expected);
   });
 
   it('is used if the test has set it, also in a worker of a preloaded runner', () => {
-    expect(isUrlIgnored(factsOf({ VITEST: 'true', CONCLAVE_URL }), '')).toBe(false);
+    expect(isUrlIgnored(factsOf({ VITEST: 'true', CONCLAVE_URL: url }), '')).toBe(false);
     const runner: Environment = { CONCLAVE_URL: 'conclave://127.0.0.1:2' };
     ignoreUrl(runner);
-    expect(isUrlIgnored(factsOf({ ...runner, VITEST: 'true', CONCLAVE_URL }), CONCLAVE_URL)).toBe(false);
+    expect(isUrlIgnored(factsOf({ ...runner, VITEST: 'true', CONCLAVE_URL: url }), url)).toBe(false);
   });
 
   it('is ignored if the application has loaded it from .env', () => {
@@ -43,10 +43,10 @@ describe('the URL of a test', () => {
       process.chdir(previous);
       rmSync(folder, { recursive: true });
     });
-    writeFileSync(join(folder, '.env'), `CONCLAVE_URL="${CONCLAVE_URL}"`);
+    writeFileSync(join(folder, '.env'), `CONCLAVE_URL="${url}"`);
     process.chdir(folder);
-    expect(isUrlIgnored(factsOf({ VITEST: 'true', CONCLAVE_URL }), '')).toBe(true);
-    expect(isUrlIgnored(factsOf({ CONCLAVE_URL }), '')).toBe(false);
+    expect(isUrlIgnored(factsOf({ VITEST: 'true', CONCLAVE_URL: url }), '')).toBe(true);
+    expect(isUrlIgnored(factsOf({ CONCLAVE_URL: url }), '')).toBe(false);
   });
 });
 
@@ -54,7 +54,7 @@ describe('NODE_ENV=test', () => {
   it.each<Environment>([{}, { CONCLAVE_PRELOAD: 'tool' }])(
     'needs a decision with a URL and %j',
     (variables) => {
-      expect(() => checkTestMode(factsOf({ NODE_ENV: 'test', CONCLAVE_URL, ...variables }))).toThrow(
+      expect(() => checkTestMode(factsOf({ NODE_ENV: 'test', CONCLAVE_URL: url, ...variables }))).toThrow(
         /CONCLAVE_PRELOAD=on.*CONCLAVE_PRELOAD=off/,
       );
     },
@@ -67,6 +67,6 @@ describe('NODE_ENV=test', () => {
     { CONCLAVE_PRELOAD: 'off' },
     { CONCLAVE_RUN_INSTANCE: '{}' },
   ])('needs none with %j', (variables) => {
-    expect(() => checkTestMode(factsOf({ NODE_ENV: 'test', CONCLAVE_URL, ...variables }))).not.toThrow();
+    expect(() => checkTestMode(factsOf({ NODE_ENV: 'test', CONCLAVE_URL: url, ...variables }))).not.toThrow();
   });
 });

@@ -58,7 +58,6 @@ export class Schedules {
     const claimLeases = new ClaimLeases(access.leases, context.clock);
     const open: JobSupport['open'] = (name, scoping, options, clock = context.clock) => {
       const location = context.scopes.locate('schedules', name, scoping);
-      if (options.kind === 'once') context.scopes.warnIfShared(location);
       return new JobLedger(
         { context: { ...context, clock: context.time.delayed(clock) }, access, lease, claimLeases, location },
         options,
@@ -145,7 +144,6 @@ export class Schedules {
       throw new InvalidArgumentError(`schedule '${name}': dueAt is not a valid date`);
     const { ttl = '1m' } = options;
     leaseTimes({ ttl });
-    scopes.warnIfShared(location);
     log.declare('schedules', name, options);
     if (time.isUnconfirmed || time.aheadMs() > 0)
       await heldUntil(host, () => untilMembersReach(this.context, name, dueAt.getTime()));
@@ -161,7 +159,6 @@ export class Schedules {
   async markRunning(name: string, options: OnceOptions = {}): Promise<Lease | null> {
     const { scopes, host, log } = this.context;
     const location = scopes.locate('schedules', name, options);
-    scopes.warnIfShared(location);
     log.declare('schedules', name, options);
     return explained(
       heldUntil(host, () => this.markAt(location, options.ttl ?? '1m')),

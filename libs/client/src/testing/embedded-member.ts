@@ -1,7 +1,7 @@
 import { createMemoryPipePair, type Pipe } from '@conclave/grpc';
 import { type LeaseId } from '../base/entry.js';
 import { InvalidArgumentError } from '../base/errors.js';
-import { type TransportFactory } from '../base/transport.js';
+import { testTransport, type TransportFactory } from '../base/transport.js';
 import { type ClientOptions, type ConclaveClient, createClient } from '../client.js';
 import { clientRuntime, grpcTransportOver } from '../remote/grpc-transport.js';
 import {
@@ -105,7 +105,10 @@ class InProcessMember implements EmbeddedMember {
     private running: RunningServer,
   ) {
     const transport = grpcTransportOver({ ...clientRuntime, connect: () => this.connect() });
-    this.connection = { endpoints: [endpoint], transport };
+    this.connection = {
+      endpoints: [endpoint],
+      transport: Object.assign(transport, { [testTransport]: true }),
+    };
   }
 
   get address(): string | undefined {

@@ -97,7 +97,6 @@ export function acquirer<T>(
   target: Target,
   own: (acquired: Acquired) => T,
 ): (options: AcquireOptions) => Promise<T> {
-  context.scopes.warnIfShared(target.location);
   const proceed = (turn: Turn<AcquisitionStop>): Promise<T> => takeTurn(context, target, turn).then(own);
   // An async function would keep its frame for each waiter in the local queue.
   return (options) => {
@@ -124,7 +123,6 @@ export function tryAcquire(
   target: Target,
   { signal }: Omit<AcquireOptions, 'wait'>,
 ): Promise<Acquired | null> {
-  context.scopes.warnIfShared(target.location);
   return heldUntil(context.host, () =>
     new Acquisition(context, target, new AcquisitionStop(context, signal)).contendIfFree(),
   );

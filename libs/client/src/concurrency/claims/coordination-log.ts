@@ -28,11 +28,11 @@ export class CoordinationLog {
   private readonly sessions = new Set<LiveSession>();
 
   constructor(
-    private readonly scopes: Scopes,
+    readonly scopes: Scopes,
     private readonly clock: Clock,
   ) {}
 
-  /** @throws InvalidArgumentError for an empty name, or a scope that the client cannot use. */
+  /** @throws InvalidArgumentError for an empty name, a missing scope, or a scope that the client cannot use. */
   declare(folder: ScopeFolder, name: string, options: MigrationOptions & { readonly raw?: boolean }): void {
     const { prefix, former } = this.scopes.locate(folder, name, options);
     if (this.declared.has(prefix) || this.declared.size >= entriesMax) return;

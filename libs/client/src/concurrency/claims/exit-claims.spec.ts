@@ -75,13 +75,11 @@ describe('the exit of a process', () => {
     expect(exit(client)).toHaveLength(releaseOnExit ? 4 : 0);
   });
 
-  it('warns once of a value that is no option', () => {
-    const world = new FakeWorld();
-    const { locks } = world.client();
-    for (const name of ['a', 'b']) locks.mutex(name, { releaseOnExit: 'Always' as 'always' });
-    expect(world.warnings.map(({ message }) => message)).toEqual([
-      "releaseOnExit: is 'Always', which counts as true; use true, false or 'always'",
-    ]);
+  it('rejects any other value', () => {
+    const { locks } = new FakeWorld().client();
+    expect(() => locks.mutex('a', { releaseOnExit: 'Always' as 'always' })).toThrow(
+      "releaseOnExit: is 'Always', and must be true, false or 'always'",
+    );
   });
 
   it('keeps a newer key with the same name and lease', async () => {

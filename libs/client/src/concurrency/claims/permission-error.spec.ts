@@ -5,10 +5,7 @@ import { Scopes, type ScopeSettings } from './scopes.js';
 
 function messageFor(settings: Partial<ScopeSettings>): string {
   const token = { username: 'shop@prod/k3f9xq', app: 'shop', env: 'prod' };
-  const scopes = new Scopes(
-    { scope: 'app', migrateFrom: undefined, keyPrefix: '', ...token, ...settings },
-    { warn: () => undefined },
-  );
+  const scopes = new Scopes({ scope: 'app', migrateFrom: undefined, keyPrefix: '', ...token, ...settings });
   const denied = new UnauthorizedError('permission denied', { reason: 'PermissionDenied' });
   return (withGrant(denied, scopes, scopes.locate('locks', 'nightly', {})) as Error).message;
 }

@@ -1,5 +1,6 @@
 import { decodeInstance, instanceKey, type InstanceRow } from '@conclave/config-model';
 import { firstValueFrom } from 'rxjs';
+import { CronTime } from 'cron';
 import { describe, expect, it } from 'vitest';
 import { InvalidArgumentError } from '../../base/errors.js';
 import { type ConclaveClient } from '../../client.js';
@@ -21,7 +22,6 @@ async function useEverything(client: ConclaveClient): Promise<void> {
 
 describe('scopes', () => {
   it.each([
-    [{}, 'p/'],
     [{ scope: 'global' }, 'p/'],
     [{ scope: 'env' }, '/conclave/scopes/prod/_env/'],
     [{ scope: 'app' }, '/conclave/scopes/prod/shop/'],
@@ -82,37 +82,43 @@ describe('scopes', () => {
   });
 });
 
-describe('the warning about a missing scope', () => {
-  it.each([
-    ['lock', (client: ConclaveClient) => client.locks.mutex('m').run(() => Promise.resolve())],
-    ['lock', (client: ConclaveClient) => client.locks.mutex('m').tryAcquire()],
-    [
-      'election',
-      async (client: ConclaveClient) => (await client.elections.election('m').campaign()).resign(),
-    ],
-    ['schedule', (client: ConclaveClient) => client.schedules.claim('m', new Date(0))],
-  ])('is emitted once, at the first claim of a %s', async (noun, claim) => {
-    const conclave = fakeConclave();
-    const client = conclave.client({ config: prod });
-    await client.elections.election('m').leader();
-    await client.locks.mutex('raw', { raw: true }).acquire();
-    await client.locks.mutex('chosen', { scope: 'global' }).acquire();
-    expect(conclave.warnings).toEqual([]);
-    await claim(client);
-    await claim(client);
-    expect(conclave.warnings).toMatchObject([{ code: 'scope-missing' }]);
-    expect(conclave.warnings[0]?.message).toMatch(new RegExp(`^${noun} 'm' is shared.*scope: 'app'`));
+describe('a client with an environment and no scope', () => {
+  const job = { parser: CronTime, schedule: { expression: '* * * * *' } };
+
+  it.each<[string, (client: ConclaveClient) => unknown]>([
+    ['lock', ({ locks }) => locks.mutex('m')],
+    ['lock', ({ locks }) => locks.mutex(['m', 'n'])],
+    ['lock', ({ locks }) => locks.semaphore('m', { limit: 2 })],
+    ['read-write lock', ({ locks }) => locks.rwlock('m')],
+    ['election', ({ elections }) => elections.election('m')],
+    ['schedule', ({ schedules }) => schedules.claim('m', new Date(0))],
+    ['schedule', ({ schedules }) => schedules.markRunning('m')],
+    ['schedule', ({ schedules }) => schedules.job('m', () => undefined, job)],
+  ])('cannot use a %s (%#)', async (noun, use) => {
+    const client = fakeConclave().client({ config: prod });
+    await expect(async () => use(client)).rejects.toThrow(
+      new RegExp(
+        `^${noun} 'm' needs a scope.*env 'prod'.*scope: 'app'.*scope: 'global'.*migrateFrom: 'global'`,
+      ),
+    );
+    expect((await client.kv.range('', { prefix: true })).entries).toEqual([]);
   });
 
-  it.each([
-    {},
-    { config: { app: 'shop' } },
-    { config: prod, keyPrefix: 'p/' },
-    { config: prod, scope: 'global' as const },
-  ])('is not emitted for %j', async (options) => {
+  it('needs one next to a key prefix too, and keeps its keys with global', async () => {
     const conclave = fakeConclave();
-    await conclave.client(options).locks.mutex('m').acquire();
-    expect(conclave.warnings).toEqual([]);
+    const { locks } = conclave.client({ config: prod, keyPrefix: 'p/' });
+    expect(() => locks.mutex('m')).toThrow('the scope of CONCLAVE_URL does not apply next to a keyPrefix');
+    await locks.mutex('m', { scope: 'global' }).acquire();
+    expect(await conclave.client({ keyPrefix: 'p/' }).locks.mutex('m').tryAcquire()).toBeNull();
+  });
+
+  it('can use raw names, topics and services', async () => {
+    const client = fakeConclave().client({ config: prod });
+    expect((await client.locks.mutex('m', { raw: true }).acquire()).key).toMatch(/^m\//);
+    await client.topics.publish('t', 'v');
+    await client.services.register('s', { address: 'a' });
+    expect((await client.kv.range('topics/t/', { prefix: true })).entries).not.toEqual([]);
+    expect((await client.kv.range('services/s/', { prefix: true })).entries).toHaveLength(1);
   });
 });
 

@@ -7,14 +7,14 @@ import {
   scopePrefix,
 } from '@conclave/config-model';
 import { InvalidArgumentError } from '../../base/errors.js';
-import { type Host } from '../../base/host.js';
 
 /** Selects the scope of a client, or of one lock, election, topic, service or schedule. */
 export interface ScopeOptions {
   /**
    * Who shares a name. `app`: this app in this environment. `env`: all apps in this environment. `global`: all
    * clients with the same key prefix. The first two require an explicit `app` and `env` on the client.
-   * Default: the client's scope; for a client, from `CONCLAVE_URL`, or else `global`.
+   * A client with an `env` must have one for its locks, elections and schedules. Default: the client's scope; for a
+   * client without a `keyPrefix`, from `CONCLAVE_URL`; or else `global`.
    */
   readonly scope?: ScopeKind;
 }
@@ -45,8 +45,6 @@ export interface Location {
   readonly name: string;
   /** Undefined for a raw name. */
   readonly scope: ScopeKind | undefined;
-  /** True when neither the name nor the client chose a scope. */
-  readonly isDefault: boolean;
   readonly prefix: string;
   /** The prefix in the scope that the name migrates from. */
   readonly former: string | undefined;
@@ -72,15 +70,10 @@ export function titleOf(
 /** Maps the names that one client uses to key prefixes. */
 export class Scopes {
   private readonly prefixes = new Map<ScopeKind, string>();
-  private isWarningDue: boolean;
 
   /** @throws InvalidArgumentError for invalid options. */
-  constructor(
-    readonly settings: ScopeSettings,
-    private readonly host: Pick<Host, 'warn'>,
-  ) {
-    const { scope, migrateFrom, keyPrefix, env } = settings;
-    this.isWarningDue = env !== undefined && keyPrefix === '';
+  constructor(readonly settings: ScopeSettings) {
+    const { scope, migrateFrom } = settings;
     if (scope !== undefined) this.prefixOf(scope, 'scope');
     if (migrateFrom === undefined) return;
     this.prefixOf(migrateFrom, 'migrateFrom');
@@ -94,7 +87,7 @@ export class Scopes {
   /**
    * A raw name ignores scopes and the key prefix, and is not escaped, as in etcd's own tools.
    *
-   * @throws InvalidArgumentError for an empty name, or a scope that this client cannot use.
+   * @throws InvalidArgumentError for an empty name, a missing scope, or a scope that this client cannot use.
    */
   locate(
     folder: ScopeFolder,
@@ -104,9 +97,8 @@ export class Scopes {
     if (name === '')
       throw new InvalidArgumentError(`${nouns[folder]}: the name is empty; it needs at least one character`);
     if (options.raw === true)
-      return { folder, name, scope: undefined, isDefault: false, prefix: `${name}/`, former: undefined };
-    const chosen = options.scope ?? this.settings.scope;
-    const scope = chosen ?? 'global';
+      return { folder, name, scope: undefined, prefix: `${name}/`, former: undefined };
+    const scope = options.scope ?? this.settings.scope ?? this.defaultScope(titleOf({ folder, name }));
     const from = options.migrateFrom ?? this.settings.migrateFrom ?? scope;
     const path = `${folder}/${escapeScopedName(name)}/`;
     const former = from === scope ? undefined : this.prefixOf(from, 'migrateFrom') + path;
@@ -114,7 +106,6 @@ export class Scopes {
       folder,
       name,
       scope,
-      isDefault: chosen === undefined,
       prefix: this.prefixOf(scope, 'scope') + path,
       former,
     };
@@ -129,23 +120,32 @@ export class Scopes {
   locateInOneScope(folder: 'topics' | 'services', name: string, { scope }: ScopeOptions): Location {
     const { migrateFrom } = this.settings;
     if (scope !== undefined) return this.locate(folder, name, { scope, migrateFrom: scope });
-    if (migrateFrom === undefined) return this.locate(folder, name, {});
+    if (migrateFrom === undefined)
+      return this.locate(folder, name, { scope: this.settings.scope ?? 'global' });
     throw new InvalidArgumentError(
       `${titleOf({ folder, name })} needs its own scope option, because migrateFrom does not move ${folder}: pass scope: '${migrateFrom}' to stay connected to running instances`,
     );
   }
 
-  /** Warns once when a client names an environment, but claims keys that all environments share. */
-  warnIfShared(location: Location): void {
-    if (!this.isWarningDue || !location.isDefault) return;
-    this.isWarningDue = false;
-    this.host.warn({
-      code: 'scope-missing',
-      message:
-        `${titleOf(location)} is shared with all apps and environments of this store, although this client has env '${this.settings.env}'. ` +
-        "Set the option scope: 'app' to separate them, with migrateFrom: 'global' for one deployment if instances are already running. " +
-        "To keep sharing, set scope: 'global'",
-    });
+  /**
+   * The scope of a lock, election or schedule if neither its options nor the client's have one. A client with an
+   * environment has no default: `global` would let staging block production, and `app` would not exclude running instances.
+   *
+   * @param subject what needs the scope, for the error message.
+   * @throws InvalidArgumentError
+   */
+  defaultScope(subject: string): ScopeKind {
+    const { env, keyPrefix } = this.settings;
+    if (env === undefined) return 'global';
+    const place =
+      keyPrefix === ''
+        ? "in the client's options or in CONCLAVE_URL"
+        : "in the client's options, because the scope of CONCLAVE_URL does not apply next to a keyPrefix";
+    throw new InvalidArgumentError(
+      `${subject} needs a scope, because this client has env '${env}'. Set it ${place}. ` +
+        "For a new application, set scope: 'app'. For one that is deployed, keep its keys with scope: 'global', " +
+        "or move them with scope: 'app' and migrateFrom: 'global'",
+    );
   }
 
   /** The prefix of this client's app scope, if the key is in it. */

@@ -12,7 +12,7 @@ import {
 } from './fencing-gate-statements.js';
 import { checkFence, checkIsFence, type FencingGate, sortedResources } from './fencing-gate.js';
 import { isUnderWay } from './transaction-under-way.js';
-import { namesOf, processOptionWarnings } from '../../base/unknown-options.js';
+import { checkOptionNames, namesOf } from '../../base/unknown-options.js';
 
 /**
  * A transaction of any SQL client, reduced to running one statement. Parameters are `$1`, `$2` for postgres and `?` for
@@ -87,7 +87,7 @@ const optionNames = namesOf<SqlFencingGateOptions<SqlTransaction>>()({
 export function sqlFencingGate<Tx extends SqlTransaction>(
   options: SqlFencingGateOptions<Tx>,
 ): FencingGate<Tx> {
-  processOptionWarnings.check('sqlFencingGate()', options, optionNames);
+  checkOptionNames('sqlFencingGate()', options, optionNames);
   const statements = gateStatements(options.dialect, options.table);
   fencingTables.add(options.table ?? defaultTable);
   return {

@@ -4,7 +4,7 @@ import { fencingTables } from '../../base/fencing-tables.js';
 import { defaultTable, fencingTableSql, type SqlDialect } from './fencing-gate-statements.js';
 import { type FencingGate } from './fencing-gate.js';
 import { sqlFencingGate, type SqlTransaction } from './sql-fencing-gate.js';
-import { namesOf, processOptionWarnings } from '../../base/unknown-options.js';
+import { checkOptionNames, namesOf } from '../../base/unknown-options.js';
 
 /** The part of TypeORM's EntityManager that the gate uses. */
 export interface TypeOrmManager {
@@ -110,7 +110,7 @@ export function typeOrmFencingGate<Manager extends TypeOrmManager>(
   dataSource: TypeOrmDataSource<Manager>,
   options: TypeOrmGateOptions<Manager> = {},
 ): FencingGate<Manager> {
-  processOptionWarnings.check('typeOrmFencingGate()', options, gateNames);
+  checkOptionNames('typeOrmFencingGate()', options, gateNames);
   const { table, manager: outer } = options;
   const dialect = dialectOf(dataSource.options.type);
   const begin = outer === undefined ? beginning(dataSource, dialect) : joining(outer);
@@ -149,7 +149,7 @@ function joining<Manager extends TypeOrmManager>(
  * @throws InvalidArgumentError when the table name is not a plain SQL identifier.
  */
 export function fencingMigration(options: TypeOrmFencingGateOptions = {}): new () => FencingMigration {
-  processOptionWarnings.check('fencingMigration()', options, migrationNames);
+  checkOptionNames('fencingMigration()', options, migrationNames);
   const table = options.table ?? defaultTable;
   fencingTableSql('sqlite', table);
   fencingTables.add(table);

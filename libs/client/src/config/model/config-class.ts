@@ -1,6 +1,6 @@
 import { type ConfigTree, type ConfigValue, type DeclaredKey } from '@conclave/config-model';
 import { InvalidArgumentError } from '../../base/errors.js';
-import { namesOf, processOptionWarnings } from '../../base/unknown-options.js';
+import { checkOptionNames, namesOf, unusableOptionError } from '../../base/unknown-options.js';
 import { declareInputs } from '../values/converted-values.js';
 import { applySchema, schemaInputs, type StandardSchema } from './standard-schema.js';
 
@@ -109,7 +109,7 @@ const definitionNames = namesOf<ConfigClassDefinition<object> & SchemaClassDefin
 export function configClass<C extends object>(
   options: ConfigClassDefinition<C> | SchemaClassDefinition<C>,
 ): ConfigClassRef<C> {
-  processOptionWarnings.check(`configClass(${options.name})`, options, definitionNames);
+  checkOptionNames(`configClass(${options.name})`, options, definitionNames);
   if ((options.namespace === undefined) === (options.keys === undefined)) {
     throw new InvalidArgumentError(`the config class ${options.name}: set either namespace or keys`);
   }
@@ -126,11 +126,7 @@ function withValidation<C extends object>(
     Partial<ConfigClassDefinition<C> & SchemaClassDefinition<C>>;
   if (validate !== undefined) {
     if (schema !== undefined)
-      processOptionWarnings.report(
-        `configClass(${name})`,
-        'schema',
-        () => "'validate' takes precedence, so remove one of them",
-      );
+      throw unusableOptionError(`configClass(${name})`, 'schema', "pass either 'schema' or 'validate'");
     return options as ConfigClassDefinition<C>;
   }
   if (schema?.['~standard'] === undefined)

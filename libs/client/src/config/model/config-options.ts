@@ -28,7 +28,7 @@ import { SecretKeys } from './secret-keys.js';
 export interface ConfigIdentity {
   /** The app name. `CONCLAVE_URL` can supply it. */
   readonly app: string;
-  /** The environment. Default: from `CONCLAVE_URL`, or else `dev`. */
+  /** The environment, which a client with an app needs. Default: from `CONCLAVE_URL`; in the test helpers, `dev`. */
   readonly env?: string;
   /**
    * Identifies this instance. Clients of one process that share an ID and labels are one instance. Other clients

@@ -381,7 +381,9 @@ describe('config classes', () => {
 
   it('a client without an identity says what it needs', async () => {
     const client = new FakeCenter().world.client();
-    await expect(client.config.ref(billingClass())).rejects.toThrow("createClient({ config: { app: '…' } })");
+    await expect(client.config.ref(billingClass())).rejects.toThrow(
+      "createClient({ config: { app: '…', env: '…' } })",
+    );
     const center = new FakeCenter();
     expect(() => center.client({ env: '' })).toThrow('config.env: has 0 bytes');
   });

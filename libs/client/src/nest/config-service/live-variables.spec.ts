@@ -95,7 +95,7 @@ interface Setup {
 async function preload(center: FakeCenter, setup: Setup, logs: LogLines): Promise<PreloadedInstance> {
   const { preset = {}, fileValues = {}, permitted = names, hasSchema = false } = setup;
   for (const name of [...names, 'CONCLAVE_PRELOADED']) vi.stubEnv(name, preset[name]);
-  const url = parseConnectionUrl('conclave://localhost?app=shop');
+  const url = parseConnectionUrl('conclave://localhost?env=dev&app=shop');
   const plan = planOf('preload', { url, read: () => permitted.map((name) => `${name}=\n`).join('') });
   const loadSchema = hasSchema
     ? () => Promise.resolve(schemaIn({ schema: setup.schema ?? schema }))

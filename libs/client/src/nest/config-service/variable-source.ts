@@ -2,11 +2,14 @@ import { formatRef, variableNaming } from '@conclave/config-model';
 import { currentPreloaded } from '../../config/model/preloaded.js';
 import { supervisedIn } from '../../config/model/supervised.js';
 import { envFileValues, filesIn } from '../../process/application-files.js';
+import { variablesFromFiles } from '../../process/env-files.js';
 import { sharedInstanceIn } from '../../process/instance-channel.js';
 import { defaultNamespace, type ProcessPlan } from '../../process/process-plan.js';
 
-/** ConfigModule later adds the defaults of the schema, which must not take precedence over a release. */
-const initial = new Set(Object.keys(process.env));
+/** Neither `--env-file` nor the schema's defaults, which ConfigModule adds later, take precedence over a release. */
+const initial = new Set(Object.keys(process.env)).difference(
+  new Set(Object.keys(variablesFromFiles(process))),
+);
 
 /** How releases become the variables of this process. */
 export interface VariableSource {

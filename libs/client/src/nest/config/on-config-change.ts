@@ -90,7 +90,7 @@ export function OnConfigChange<C extends object>(
   property: string | symbol,
   descriptor: TypedPropertyDescriptor<M>,
 ) => void {
-  const connection = chosenConnection('@OnConfigChange', options);
+  const connection = chosenConnection(options);
   checkOptions('@OnConfigChange', options, optionNames);
   handlerTimes(options, '@OnConfigChange');
   return (target, property, descriptor) => {
@@ -113,7 +113,7 @@ registerFeature<readonly Handled[]>({
 
 function bindHandler(target: FeatureTarget, { configClass, options }: Handled): void {
   const { instance, connections } = target;
-  const name = chosenConnection('@OnConfigChange', options);
+  const name = chosenConnection(options);
   const settings = connections.options(name);
   const clock = clockOf(settings);
   const handlers = internalsOf(connections.client(name).config)?.handlers ?? unreported(target, clock);

@@ -36,7 +36,7 @@ export class ConclaveHealthIndicator {
    * HealthCheckError with `@nestjs/terminus` 10.
    */
   async isHealthy(key: string, options: HealthOptions = {}): Promise<HealthResult> {
-    const connection = chosenConnection('isHealthy()', options);
+    const connection = chosenConnection(options);
     checkOptions('isHealthy()', options, optionNames);
     const terminus = loadTerminus();
     const limitMs = durationMs(options.timeout ?? '1s', 'timeout');

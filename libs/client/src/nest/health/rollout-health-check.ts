@@ -29,7 +29,7 @@ export function RolloutHealthCheck(
   property: string | symbol,
   descriptor: TypedPropertyDescriptor<M>,
 ) => void {
-  const connection = chosenConnection('@RolloutHealthCheck', options);
+  const connection = chosenConnection(options);
   checkOptions('@RolloutHealthCheck', options, optionNames);
   return (target, property, descriptor) => {
     rejectStandardDecorator('@RolloutHealthCheck', property);
@@ -42,7 +42,7 @@ registerFeature<RolloutHealthCheckOptions>({
   key,
   onlyStatic: '@RolloutHealthCheck',
   bind: ({ instance, methodName, metadata, connections }) => {
-    const { config } = connections.client(chosenConnection('@RolloutHealthCheck', metadata));
+    const { config } = connections.client(chosenConnection(metadata));
     const check = (): unknown => (instance as Record<string, () => unknown>)[methodName]?.();
     connections.lifecycle.onStart(() => void config.addHealthCheck(check));
   },

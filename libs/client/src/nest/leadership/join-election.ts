@@ -1,5 +1,7 @@
 import { registerFeature } from '../module/explorer.js';
 import { addToMethod } from '../methods/wrapped-method.js';
+import { declareName } from '../module/named-scopes.js';
+import { defaultConnection } from '../module/tokens.js';
 import { applicationOf } from '../shutdown/application.js';
 
 /** The election that a decorator names. */
@@ -20,5 +22,10 @@ registerFeature<readonly NamedElection[]>({
   bind: ({ metadata, connections }) => {
     const { roles } = applicationOf(connections);
     for (const { election, connection } of metadata) roles.join(election, connection);
+  },
+  // The first call joins the election, but a missing scope must fail the start.
+  bindPerRequest: (metadata, connections) => {
+    for (const { election, connection = defaultConnection } of metadata)
+      if (connections.has(connection)) declareName(connections, connection, 'elections', election);
   },
 });

@@ -12,13 +12,13 @@ import { type Skippable, wrapMethod } from '../methods/wrapped-method.js';
 import { withHeldResult } from '../methods/held-result.js';
 import { withConnections } from '../methods/with-connections.js';
 import { type Connections } from '../module/connections.js';
-import { declareAtStartup } from '../module/declared-names.js';
+import { computedName, declareAtStartup } from '../module/declared-names.js';
 import { commonScopingOf, scopeOptionsIn } from '../module/named-scopes.js';
 import { clockOf } from '../module/started-client.js';
 import { applicationOf } from '../shutdown/application.js';
 import { LockedCall } from './locked-call.js';
 import { OuterElections } from './outer-elections.js';
-import { checkOptions, rejectNameOption } from '../module/option-checks.js';
+import { checkOptions } from '../module/option-checks.js';
 
 export interface WithLockOptions extends MigrationOptions {
   /**
@@ -154,11 +154,6 @@ export function WithLock(
 ): LockedMethodDecorator<unknown, [], unknown> {
   if (typeof options === 'string')
     throw new InvalidArgumentError("@WithLock: pass several names as one list, such as ['a', 'b']");
-  rejectNameOption(
-    '@WithLock',
-    options,
-    "delete it. It has never selected a connection, so renaming it to 'connection' would move the lock to another cluster, and a deployment would have a holder in each",
-  );
   checkOptions('@WithLock', options, optionNames);
   const plan = lockPlan(options);
   const fixedNames = typeof lock === 'function' ? [] : checkedNames(lock, plan);
@@ -184,6 +179,8 @@ export function WithLock(
     const method = wrapMethod('@WithLock', target as object, key, descriptor, locked);
     const elections = OuterElections.of(target as object, key);
     for (const name of fixedNames) declareAtStartup(method, plan.connection, 'locks', name, plan.lock);
+    if (typeof lock === 'function')
+      declareAtStartup(method, plan.connection, 'locks', computedName, plan.lock);
   };
 }
 
