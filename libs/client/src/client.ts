@@ -26,10 +26,18 @@ import { telemetryOf } from './base/telemetry.js';
 import { type TransportFactory } from './base/transport.js';
 import { checkOptionNames, OptionWarnings, unknownOptionError } from './base/unknown-options.js';
 import { AcquisitionGate } from './concurrency/claims/acquisition-gate.js';
-import { type CloseTimes, closeTimes, drainAndClose } from './concurrency/claims/closing.js';
+import { AwaitedWork } from './concurrency/claims/awaited-work.js';
+import {
+  type Closable,
+  type CloseTimes,
+  closeTimes,
+  drainAndClose,
+  releaseMs,
+} from './concurrency/claims/closing.js';
 import { type ConcurrencyContext } from './concurrency/claims/context.js';
 import { attachLog, CoordinationLog } from './concurrency/claims/coordination-log.js';
 import { ExitClaims } from './concurrency/claims/exit-claims.js';
+import { KeptHolds } from './concurrency/claims/kept-holds.js';
 import { LocalQueues } from './concurrency/claims/local-queue.js';
 import { LiveLeadership } from './concurrency/elections/live-leadership.js';
 import { Elections, Locks } from './concurrency/locks.js';
@@ -53,7 +61,12 @@ import { scriptIdOf } from './process/script-id.js';
 import { type ClientNetwork } from './remote/client-network.js';
 import { type ClusterApi, heldCluster, noCluster } from './remote/cluster/cluster.js';
 import { recordAddresses } from './remote/given-addresses.js';
-import { type NetworkOptions, positive, remoteNetwork } from './remote/remote-network.js';
+import {
+  defaultRequestTimeoutMs,
+  type NetworkOptions,
+  positive,
+  remoteNetwork,
+} from './remote/remote-network.js';
 import { Schedules } from './services/schedules.js';
 import { Services } from './services/services.js';
 import { Topics } from './services/topics.js';
@@ -91,8 +104,8 @@ export interface ClientOptions extends NetworkOptions, MigrationOptions {
 
 export interface CloseOptions {
   /**
-   * The time limit for the work of lock holders, leaders and jobs, and for the release of locks and leases. Without it,
-   * a leader gets 5 s, and 1 s more for the release. Default: 5 s.
+   * The time limit for the work of lock holders, leaders and jobs, and for the release of locks and leases. Work that
+   * takes longer can overlap the next holder. Default: `close()` waits for about 5 s, and such work keeps its hold.
    */
   readonly drain?: Duration;
   /**
@@ -144,8 +157,9 @@ export interface ConclaveClient extends AsyncDisposable {
   stopAcquiring(): void;
   /**
    * Cancels all waits, releases locks and leaderships, revokes the leases and closes the connection. The signals of
-   * locks abort at once, but each lock is kept until its function has ended, except the caller's. Leaders resign, and
-   * resources stay usable until the work has ended. It takes at most `drain`, and never rejects.
+   * locks abort at once, but each lock is kept until its function has ended. Leaders resign, and resources stay
+   * usable while the call waits for the work. It takes at most `drain`, or 6 s, and never rejects. Without a `drain`, work
+   * that takes longer keeps its hold and the connection. Inside such work, the call waits only for other work.
    */
   close(options?: CloseOptions): Promise<void>;
 }
@@ -259,12 +273,16 @@ export class StoreClient implements ConclaveClient {
   private readonly campaigning = new AcquisitionGate();
   private readonly phase = new ApplicationPhase();
   /** Aborts at the end of `close`, whereas `closing` aborts at its beginning. */
+  private readonly ended = new Stop();
+  /** Aborts with `ended`, or later when the last kept hold is released. */
   private readonly disconnected = new Stop();
+  private readonly unclosed = new AwaitedWork<Closable>();
   private readonly drained = new Stop();
   private readonly context: ConcurrencyContext & {
     readonly phase: ApplicationPhase;
     readonly time: StoreTime;
     readonly drained: Stop;
+    readonly disconnected: Stop;
     readonly replaced$: KvStore['replaced$'];
   };
   /** `config`, with the members that only the client calls. */
@@ -298,9 +316,9 @@ export class StoreClient implements ConclaveClient {
     this.holds = new CountedHold(() => hold?.() ?? (() => undefined));
     this.host = hold === undefined ? unheld : { ...unheld, hold: () => this.holds.hold() };
     this.store = hold === undefined ? store : new HeldStore(store, this.host);
-    this.background = new StoreAccess(store, runtime, backoff, keyPrefix, unheld, this.disconnected);
+    this.background = new StoreAccess(store, runtime, backoff, keyPrefix, unheld, this.ended);
     const calls = hold === undefined ? store : new HeldCalls(store, this.host);
-    const access = new StoreAccess(calls, runtime, backoff, keyPrefix, this.host, this.disconnected);
+    const access = new StoreAccess(calls, runtime, backoff, keyPrefix, this.host, this.ended);
     this.kv = access.kv;
     this.watch = access.watches;
     this.leases = access.leases;
@@ -315,7 +333,8 @@ export class StoreClient implements ConclaveClient {
       clock: runtime.clock,
       warn,
     });
-    this.context = this.concurrencyContext(access, backoff, scopes);
+    // A kept hold is released after `close`, when the client's own holds on the process have ended.
+    this.context = this.concurrencyContext(access, backoff, scopes, new KeptHolds(runtime.clock, host));
     attachLog(this, this.context.log);
     attachStoreTime(this, this.context.time);
     this.locks = new Locks(this.context);
@@ -326,6 +345,7 @@ export class StoreClient implements ConclaveClient {
       stopCampaigning: () => this.campaigning.close(stoppedError()),
       stopAcquiring: () => this.closeGates(stoppedError()),
       lockedFunctionsEnded: () => lockedFunctionsEnded(this.context),
+      closeWithin: (drainMs, crashed) => this.closeWithin(drainMs, crashed),
       detachWaits: () => this.acquiring.detach(),
       exit: () => this.context.exitClaims.exit(() => undefined),
       signal: () => end.signal(),
@@ -353,6 +373,7 @@ export class StoreClient implements ConclaveClient {
     access: StoreAccess,
     backoff: BackoffOptions,
     scopes: Scopes,
+    kept: KeptHolds,
   ): StoreClient['context'] {
     const { clock, random } = this.runtime;
     const log = new CoordinationLog(scopes, clock);
@@ -374,6 +395,7 @@ export class StoreClient implements ConclaveClient {
         this.host.warn(warning);
       },
       outage: this.outage,
+      requestTimeoutMs: this.network.requestTimeoutMs ?? defaultRequestTimeoutMs,
       sessions: new SessionPool(this.background.leases, this.host, log),
       queues: new LocalQueues(this.host),
       exitClaims: new ExitClaims(this.host, this.network.onExit),
@@ -385,7 +407,9 @@ export class StoreClient implements ConclaveClient {
       phase: this.phase,
       time: new StoreTime(clock, this.network.time),
       open: new ChurnSet(),
+      kept,
       drained: this.drained,
+      disconnected: this.disconnected,
     };
   }
 
@@ -457,37 +481,48 @@ export class StoreClient implements ConclaveClient {
 
   close(options: CloseOptions = {}): Promise<void> {
     this.optionWarnings.check('client.close()', options, closeNames);
-    if (this.closed !== undefined) return this.closed;
-    const leads = [...this.context.open.keys()].some((item) => item instanceof LiveLeadership);
-    const times = closeTimes(options.drain, leads);
-    // The listeners that the shutdown calls may close the client again, so the promise must exist before it begins.
-    let begin: (shutdown: Promise<void>) => void = () => undefined;
-    this.closed = new Promise((resolve) => (begin = resolve));
-    begin(this.shutDown(times, options));
-    return this.closed;
+    const drain = options.drain ?? undefined;
+    if (drain !== undefined) this.context.kept.limitTo(closeTimes(drain, false).lockMs);
+    return this.closeWithin(drain, options.crashed === true);
   }
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
   }
 
-  private async shutDown(times: CloseTimes, options: CloseOptions): Promise<void> {
-    if (options.crashed !== true) this.phase.stop();
+  private closeWithin(drain: Duration | undefined, crashed: boolean): Promise<void> {
+    const items = [...this.context.open.keys()];
+    // An error handler can have the context of running work too, so the context never decides what is released.
+    const callers = items.filter((item) => item.isCalledFromWork?.() === true);
+    if (this.closed === undefined) {
+      const leads = items.some((item) => item instanceof LiveLeadership);
+      // The listeners that the shutdown calls may close the client again, so the promise must exist before it begins.
+      const { promise, resolve } = Promise.withResolvers<void>();
+      this.closed = promise;
+      resolve(this.shutDown(closeTimes(drain, leads), crashed));
+    }
+    return callers.length === 0
+      ? this.closed
+      : Promise.race([this.closed, this.unclosed.othersEnded(callers)]);
+  }
+
+  private async shutDown(times: CloseTimes, crashed: boolean): Promise<void> {
+    if (!crashed) this.phase.stop();
     this.closing.abort(new ClosedError());
     this.closeGates(new ClosedError());
     await heldUntil(this.host, () =>
-      settledWithin(this.runtime.clock, times.totalMs, this.giveBack(times, options)),
+      settledWithin(this.runtime.clock, times.totalMs, this.giveBack(times, crashed)),
     );
     this.drained.abort(new ClosedError());
-    this.network.close();
-    // If the drain has run out, this ends the leases locally, and with them every wait for a release.
-    void this.closeLeases();
-    this.disconnected.abort();
+    if (this.context.kept.isIdle) this.disconnect();
+    else void this.disconnectAfterKeptHolds();
+    this.ended.abort();
     this.holds.end();
   }
 
-  private async giveBack(times: CloseTimes, { crashed = false }: CloseOptions): Promise<void> {
-    const { drained, closed } = drainAndClose([...this.context.open.keys()], times);
+  private async giveBack(times: CloseTimes, crashed: boolean): Promise<void> {
+    const { open, sessions, kept } = this.context;
+    const { drained, closed } = drainAndClose([...open.keys()], times, this.unclosed);
     const workEnded = abortable(drained, this.drained).catch(() => undefined);
     // A job can outlast the work time, but the resources need the rest of the drain for their disposal.
     internalsOf(this.configs)?.resources.keepUntil(
@@ -498,12 +533,29 @@ export class StoreClient implements ConclaveClient {
       closed,
       this.configs.close({ crashed }),
     ]);
-    await this.context.sessions.close();
+    await kept.releasesEnded();
+    await sessions.close(kept.leases);
     await this.closeLeases();
   }
 
+  private async disconnectAfterKeptHolds(): Promise<void> {
+    void this.closeLeases();
+    await this.context.kept.idle();
+    await settledWithin(this.runtime.clock, releaseMs, this.closeLeases());
+    this.disconnect();
+  }
+
+  private disconnect(): void {
+    this.network.close();
+    // If the drain has run out, this ends the leases locally, and with them every wait for a release.
+    void this.closeLeases();
+    this.disconnected.abort(new ClosedError());
+  }
+
+  /** Revokes all leases but those of kept holds. */
   private async closeLeases(): Promise<void> {
-    await Promise.all([this.context.leases.close(), this.background.leases.close()]);
+    const { leases, kept } = this.context;
+    await Promise.all([leases.close(kept.leases), this.background.leases.close(kept.leases)]);
   }
 }
 

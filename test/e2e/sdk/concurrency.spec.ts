@@ -148,6 +148,12 @@ describe.each(quickTargets)('holders on %s', (kind) => {
     expect(next.token).toBeGreaterThan(holder.token);
   });
 
+  it('fails a claim that is too large at once, and leaves no key', async () => {
+    const mutex = (await sharedMember(kind)).client().locks.mutex('large', { value: 'x'.repeat(3_000_000) });
+    await expect(mutex.acquire()).rejects.toMatchObject({ code: 'resource-exhausted', retryable: false });
+    expect(await mutex.queue()).toEqual([]);
+  });
+
   it('P5 a token of before is refused by a gate, and the guarded transaction by the store', async () => {
     const fixture = await sharedMember(kind);
     const gate = memoryFencingGate();

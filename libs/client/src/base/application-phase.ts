@@ -81,6 +81,8 @@ export interface ClientSteps {
   detachWaits(): () => void;
   /** Resolves when the functions that run under a lock now have ended, except the caller's. */
   lockedFunctionsEnded(): Promise<unknown>;
+  /** Like `close()` with a `drain`, but running work keeps its keys afterwards, because the user has set no limit. */
+  closeWithin(drainMs: number, crashed: boolean): Promise<void>;
   /** Simulates the exit of the process: marks handles as lost, and returns the encoded transactions that delete their keys. */
   exit(): readonly Uint8Array[];
   /** Records that a signal has asked the application to stop, so that no exit is a death. */

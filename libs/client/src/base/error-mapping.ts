@@ -135,6 +135,9 @@ export function toConclaveError(error: TransportError, endpoint?: string): Concl
   }
 }
 
+/** gRPC's texts for a message that exceeds a size limit. The same request would fail again. */
+const tooLarge = /^grpc: .*message .*larger than max/;
+
 function byCode(error: TransportError, details: ErrorDetails): ConclaveError {
   const { message } = error;
   switch (error.code) {
@@ -157,7 +160,7 @@ function byCode(error: TransportError, details: ErrorDetails): ConclaveError {
     case GrpcStatus.Unauthenticated:
       return new UnauthorizedError(message, details);
     case GrpcStatus.ResourceExhausted:
-      return new ConclaveError('resource-exhausted', message, true, details);
+      return new ConclaveError('resource-exhausted', message, !tooLarge.test(message), details);
     // Without a reason of etcd's, the answer was cut short or did not come from a member.
     case GrpcStatus.Internal:
     case GrpcStatus.Unknown:

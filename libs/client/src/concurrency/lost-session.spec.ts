@@ -110,7 +110,10 @@ describe('a shared session that was lost in an outage', () => {
   it('waits for its holders also when it was retired', async () => {
     const handle = await client.locks.mutex('m').acquire();
     world.store.dropAnswers('txn');
-    outcomeOf(client.locks.mutex('other').acquire({ wait: 10 }));
+    const giveUp = new AbortController();
+    outcomeOf(client.locks.mutex('other').acquire({ signal: giveUp.signal }));
+    await world.clock.advance(10);
+    giveUp.abort();
     await world.clock.advance(1_000);
     expect((await client.locks.mutex('next').acquire()).leaseId).not.toBe(handle.leaseId);
     wallOffsetMs = 3_600_000;

@@ -8,6 +8,7 @@ import { heldUntil, type Release } from '../base/process-hold.js';
 import { type Clock } from '../base/runtime.js';
 import { readTtl } from './adoption.js';
 import { LeaseTerm, type Stamp, stampOf } from './lease-term.js';
+import { type Lease } from './lease.js';
 import { LiveLease } from './live-lease.js';
 import { LostLeases } from './lost-leases.js';
 import { type Leases, type LeaseOptions, type LeaseInfo, defaultMarginMs, leaseTimes } from './leases.js';
@@ -135,9 +136,10 @@ export class ClientLeases implements Leases {
     return answer.leases.map((lease) => lease.ID);
   }
 
-  /** Revokes every lease that this object has granted. */
-  async close(): Promise<void> {
+  /** Revokes every lease that this object has granted. Kept ones are still renewed, without keeping the process running. */
+  async close(kept: ReadonlySet<Lease> = new Set()): Promise<void> {
     this.lost.close();
-    await Promise.all([...this.alive].map((lease) => lease.revoke()));
+    for (const lease of this.alive.intersection(kept)) lease.unref();
+    await Promise.all([...this.alive.difference(kept)].map((lease) => lease.revoke()));
   }
 }

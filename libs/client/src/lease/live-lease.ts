@@ -60,6 +60,7 @@ export class LiveLease implements Lease {
   private overdue: Renewals | undefined;
   private timer: Timer | undefined;
   private keepsProcess = false;
+  private mayKeepProcess = true;
   private sentAt = -Infinity;
   private beatAt = 0;
   /** True when a new holder wants a renewal before the interval has passed. */
@@ -134,6 +135,13 @@ export class LiveLease implements Lease {
     this.holders -= 1;
   }
 
+  /** Lets the process exit although the lease has claims. It is renewed as before. */
+  unref(): void {
+    this.mayKeepProcess = false;
+    if (this.keepsProcess && this.loss === undefined)
+      this.wake(Math.max(0, this.beatAt - this.clock.monotonic()));
+  }
+
   /** Called when another request has reported that the lease does not exist. */
   notFound(): void {
     if (this.isAlive()) this.lose('lease-expired-server');
@@ -185,7 +193,7 @@ export class LiveLease implements Lease {
     this.beatAt = this.clock.monotonic() + delayMs;
     const waitMs = Math.min(delayMs, Math.max(0, this.term.remainingMs()));
     this.dueAt = this.clock.monotonic() + waitMs;
-    this.keepsProcess = this.holders > 0;
+    this.keepsProcess = this.mayKeepProcess && this.holders > 0;
     this.timer = this.clock.setTimer(waitMs, () => this.beat(), this.keepsProcess);
   }
 

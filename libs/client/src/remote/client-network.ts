@@ -21,6 +21,8 @@ export interface ClientNetwork {
   readonly exitRoute?: (() => ExitRoute) | undefined;
   /** Absent when the client does not end together with a process of its own. */
   readonly handover?: Handover | undefined;
+  /** The time limit of a call; absent when the store has none. */
+  readonly requestTimeoutMs?: number;
   ready(signal: AbortSignal | undefined): Promise<void>;
   close(): void;
 }

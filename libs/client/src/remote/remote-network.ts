@@ -90,6 +90,8 @@ export interface RemoteOptions extends NetworkOptions {
   readonly config?: ReadsConfiguration | undefined;
 }
 
+export const defaultRequestTimeoutMs = 5_000;
+
 const metadata = { 'client-api-version': '3.6' } as const;
 
 /** Connects to remote members and returns the store on top. @throws InvalidArgumentError */
@@ -103,7 +105,7 @@ export function remoteNetwork(
   checkEncryption(options);
   const { clock } = runtime;
   const warn = host.warn.bind(host);
-  const requestTimeoutMs = positive(options.requestTimeout ?? '5s', 'requestTimeout');
+  const requestTimeoutMs = positive(options.requestTimeout ?? defaultRequestTimeoutMs, 'requestTimeout');
   const credentials = credentialsOf(options.auth);
   const tokens = new Tokens({
     credentials,
@@ -164,6 +166,7 @@ export function remoteNetwork(
   const network: ClientNetwork = {
     connection$: connection.state$,
     cluster,
+    requestTimeoutMs,
     // Only a client with the system clock has holds. A simulated clock differs from the members' on purpose.
     time: background ? () => requestClusterTime(caller) : undefined,
     username: credentials !== undefined && 'username' in credentials ? credentials.username : undefined,

@@ -7,6 +7,7 @@ import { type StoreTime } from '../base/store-time.js';
 import { type StopSignal } from '../base/stop.js';
 import { type Closable } from '../concurrency/claims/closing.js';
 import { type CoordinationLog } from '../concurrency/claims/coordination-log.js';
+import { type KeptHolds } from '../concurrency/claims/kept-holds.js';
 import { type Scopes } from '../concurrency/claims/scopes.js';
 import { type Kv } from '../kv/kv.js';
 import { type Leases } from '../lease/leases.js';
@@ -36,4 +37,7 @@ export interface ServiceContext {
   readonly open: ChurnSet<Closable>;
   /** Aborts when the work that `close` waits for has ended, or its time has passed. */
   readonly drained: StopSignal;
+  readonly kept: KeptHolds;
+  /** Aborts with a ClosedError when the client has closed its connection. Until then, draining work can write. */
+  readonly disconnected: StopSignal;
 }

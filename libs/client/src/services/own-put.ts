@@ -4,6 +4,7 @@ import { type LeaseId, type Revision } from '../base/entry.js';
 import { asConclaveError } from '../base/error-mapping.js';
 import { type ConclaveError } from '../base/errors.js';
 import { type CallOptions } from '../base/kv-store.js';
+import { type StopSignal } from '../base/stop.js';
 import { compare, op } from '../kv/operations.js';
 import { rangeResult, type TxnResult } from '../kv/txn.js';
 import { type ServiceContext } from './context.js';
@@ -34,7 +35,7 @@ const attempts = 5;
  * ConclaveError.
  */
 export async function putOnce(
-  context: ServiceContext,
+  context: Pick<ServiceContext, 'kv' | 'clock' | 'newBackoff'> & { readonly closing: StopSignal },
   put: OwnPut,
   options: CallOptions = {},
 ): Promise<OwnPutOutcome> {

@@ -1,6 +1,5 @@
 import { maxHoldMsOf } from '../concurrency/locks/hold-limit.js';
 import { withRunLimit } from './jobs/run-limit.js';
-import { inThisContext } from '../base/async-context.js';
 import { throwIfCancelled } from '../base/cancellation.js';
 import { type Duration } from '../base/duration.js';
 import { InvalidArgumentError } from '../base/errors.js';
@@ -99,12 +98,8 @@ export class Schedules {
     return new TimedJob({
       ...times,
       name,
-      work: withRunLimit(
-        context.clock,
-        name,
-        limitMs,
-        inThisContext(async (run: JobRun) => work(run)),
-      ),
+      work,
+      limited: (run) => withRunLimit(context.clock, name, limitMs, run),
       context: { ...context, clock: context.time.delayed(context.clock) },
       source: sourceOf(name, options, support.configuration),
       markers: waitForCompletion
@@ -152,7 +147,7 @@ export class Schedules {
 
   /**
    * Marks the schedule as running until you revoke the returned lease. Returns null while another run is marked.
-   * Closing the client does not stop the run, so the marker then remains until `ttl` expires, as after a crash.
+   * Closing the client does not stop the run, so the marker stays. After a `drain` of `close()`, it expires with `ttl`.
    *
    * @throws InvalidArgumentError for an empty name; any ConclaveError of the store (rejects).
    */
@@ -167,7 +162,7 @@ export class Schedules {
     );
   }
 
-  private async markAt({ prefix, former }: Location, ttl: Duration): Promise<Lease | null> {
+  private async markAt({ name, prefix, former }: Location, ttl: Duration): Promise<Lease | null> {
     const { leases, drained } = this.context;
     const lease = await leases.grant({ ttl });
     const keys = { key: `${prefix}running`, twin: former === undefined ? undefined : `${former}running` };
@@ -182,9 +177,17 @@ export class Schedules {
       throw error;
     }
     // A run that outlasts the drain of `close` keeps its marker, so the client must not revoke this lease.
-    const forget = whenAborted(drained, () => lease.abandon());
+    const forget = whenAborted(drained, () => this.keepMarker(name, lease));
     lease.signal.addEventListener('abort', forget, { once: true });
     return lease;
+  }
+
+  private keepMarker(name: string, lease: Lease): void {
+    // The connection must outlast a revocation that the run has begun.
+    const release = async (): Promise<void> =>
+      lease.lossReason === 'closed' ? lease.revoke() : lease.abandon();
+    const what = `the running marker of schedule '${name}'`;
+    if (!this.context.kept.keep({ what, lease, limitAt: () => Infinity, release })) lease.abandon();
   }
 
   private newValue(): string {

@@ -67,7 +67,7 @@ export class Topics {
   async publish(topic: string, body: string | Uint8Array, options: PublishOptions = {}): Promise<Cursor> {
     const location = this.context.scopes.locateInOneScope('topics', topic, options);
     const keys = topicKeys(location.prefix);
-    const { time, host, random, scopes } = this.context;
+    const { kv, clock, newBackoff, disconnected, time, host, random, scopes } = this.context;
     const keepMs = durationMs(options.keep ?? '1h', 'keep');
     let bytes: Uint8Array = bytesOf(body);
     if (time.isUnconfirmed) {
@@ -79,7 +79,9 @@ export class Topics {
     for (;;) {
       this.published += 1;
       const key = `${keys.messages}${host.identity}-${this.published}-${randomName(random)}`;
-      const put = heldUntil(host, () => putOnce(this.context, { key, value }));
+      const put = heldUntil(host, () =>
+        putOnce({ kv, clock, newBackoff, closing: disconnected }, { key, value }),
+      );
       const outcome = await explained(put, scopes, location);
       if (outcome.kind !== 'put') continue;
       this.tidyNowAndThen(keys);

@@ -170,7 +170,7 @@ class InProcessMember implements EmbeddedMember {
   private async end(): Promise<void> {
     // A client without a connection could not release its locks, and `close` would wait for that.
     this.heal();
-    await Promise.all([...this.clients].map((client) => client.close()));
+    await Promise.all([...this.clients].map((client) => client.close({ drain: '5s' })));
     await this.running.stop();
   }
 

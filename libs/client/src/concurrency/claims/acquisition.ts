@@ -1,5 +1,5 @@
 import { inThisContext } from '../../base/async-context.js';
-import { abortable, settledWithin } from '../../base/cancellation.js';
+import { abortable, settledWithin, throwIfCancelled } from '../../base/cancellation.js';
 import { type Duration, durationMs } from '../../base/duration.js';
 import { DeadlockError, isConclaveError, LeaseExpiredError, LockTimeoutError } from '../../base/errors.js';
 import { type Listing } from '../../base/handover.js';
@@ -19,7 +19,10 @@ import { type Location, titleOf } from './scopes.js';
 import { type LiveSession } from './live-session.js';
 
 export interface AcquireOptions {
-  /** How long to wait. With 0, the call succeeds only if it does not have to queue. Default: `'forever'`. */
+  /**
+   * How long to wait for a busy lock. With 0, the call succeeds only if it does not have to queue. The first attempt may
+   * always finish, which adds at most `requestTimeout`. Default: `'forever'`.
+   */
   readonly wait?: Duration | 'forever';
   /** Cancels the wait. Default: none. */
   readonly signal?: AbortSignal;
@@ -109,7 +112,8 @@ export function acquirer<T>(
       const stop = mayEndAlone
         ? new AcquisitionStop(context, signal)
         : AcquisitionStop.shared(context, signal);
-      if (waitMs !== undefined) stop.limit(waitMs, target.what);
+      if (waitMs !== undefined)
+        stop.limit(waitMs, target.what, () => localQueuesOf(context, target).isNext(target.localQueue, stop));
       return enter(context, target, stop, onQueued && inThisContext(onQueued)).then(proceed);
     } catch (error) {
       return Promise.reject(error);
@@ -243,12 +247,15 @@ class Acquisition {
 
   async contendUntilOwner(place: QueueTicket, onQueued: OnQueued): Promise<Acquired> {
     const backoff = this.context.newBackoff();
+    this.stop.beginAttempt();
     for (;;) {
       try {
         const acquired = await this.contend(place, async (claim, listing) => {
           if (await claim.enqueue(this.stop)) return true;
           listing?.setRevision(claim.token);
           refuseDeadlock(this.context, this.target, claim.clusterId);
+          this.stop.endAttempt('queued');
+          throwIfCancelled(this.stop);
           // A late request may have left a key of a retired session ahead of this claim. That key stays until the
           // session's last claim ends, so this claim would wait for itself.
           if (claim.session.retired) throw new LeaseExpiredError('the session has ended', 'closed');
@@ -258,6 +265,8 @@ class Acquisition {
         if (acquired !== null) return acquired;
       } catch (error) {
         if (!(error instanceof StandBack) && !this.canBeginAgain(error)) throw error;
+        // As without a wait, an attempt that only notices the end of an idle session is repeated.
+        if (!isEndedByStore(error)) this.stop.endAttempt('failed');
       }
       // The failed claim has given up its place in the local queue. The caller takes a new place after the
       // pause.

@@ -12,6 +12,7 @@ import { type AcquisitionStop } from './acquisition-stop.js';
 import { type Closable } from './closing.js';
 import { type CoordinationLog } from './coordination-log.js';
 import { type ExitClaims } from './exit-claims.js';
+import { type KeptHolds } from './kept-holds.js';
 import { type LocalQueues } from './local-queue.js';
 import { type QueueHeads } from './queue-head.js';
 import { type QueueWatches } from './queue-watch.js';
@@ -36,6 +37,7 @@ export interface ConcurrencyContext {
   /** Reports a warning, unless the client has reported one with this topic. */
   readonly warnOnce: (topic: string, warning: ClientWarning) => void;
   readonly outage: StoreOutage;
+  readonly requestTimeoutMs: number;
   readonly sessions: SessionPool;
   readonly queues: LocalQueues<AcquisitionStop>;
   readonly exitClaims: ExitClaims;
@@ -52,4 +54,5 @@ export interface ConcurrencyContext {
   readonly acquiring: AcquisitionGate;
   /** Everything that is held or being cleaned up. `close` of the client waits for it. */
   readonly open: ChurnSet<Closable>;
+  readonly kept: KeptHolds;
 }

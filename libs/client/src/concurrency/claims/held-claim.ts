@@ -17,7 +17,7 @@ import { type Claim } from './claim.js';
 import { type DrainTimes } from './closing.js';
 import { type ConcurrencyContext } from './context.js';
 import { type Fence, type FencingToken } from '../fencing/fence.js';
-import { type HeldLink, runHolding } from './held-chain.js';
+import { type HeldLink, isInChain, runHolding } from './held-chain.js';
 import { type Held, type Validity } from './held.js';
 import { relativeResults } from './relative-results.js';
 import { SessionWork } from './session-work.js';
@@ -91,6 +91,11 @@ export abstract class HeldClaim implements Held {
   private leaseValidity: Exclude<Validity, { kind: 'lost' }> | undefined;
   private limit: HoldLimit | undefined;
   private limitTimer: Timer | undefined;
+  /**
+   * When the keys are deleted even under running work, on the monotonic clock. Only a limit of the user sets it, or a
+   * leader's loss of eligibility.
+   */
+  protected keysLimitAt = Infinity;
   /** The functions of {@link runWithin}. */
   protected readonly functions: SessionWork;
 
@@ -286,13 +291,38 @@ export abstract class HeldClaim implements Held {
     };
   }
 
-  /** Lets the work under this hold finish, because the client closes. Resolves when the keys may be deleted. */
+  /** Lets the work under this hold finish, because the client closes. Resolves when it has, or its time has passed. */
   abstract drain(times: DrainTimes): Promise<unknown>;
 
-  /** Deletes the keys now. Code that still runs under this hold sees a loss. */
+  /** Deletes the keys, unless work still runs under this hold. That work sees a loss. */
   async close(): Promise<void> {
     this.end('closed');
-    await heldUntil(this.context.host, () => this.deleteKeys());
+    if (!this.keepKeysForWork(() => this.close()))
+      await heldUntil(this.context.host, () => this.deleteKeys());
+  }
+
+  isCalledFromWork(): boolean {
+    return !this.functions.isIdle && isInChain(this);
+  }
+
+  protected get isWorking(): boolean {
+    return !this.functions.isIdle;
+  }
+
+  protected workEnded(): Promise<unknown> {
+    return this.functions.idle();
+  }
+
+  /** True if the hold has ended under running work that may keep the keys. `release` is then called later. */
+  protected keepKeysForWork(release: () => Promise<void>): boolean {
+    if (this.isHeld() || !this.keepsKeys || !this.isWorking) return false;
+    return this.context.kept.keep({
+      what: this.kind.what,
+      lease: this.claim.session.lease,
+      limitAt: () => this.keysLimitAt,
+      workEnded: () => this.workEnded(),
+      release,
+    });
   }
 
   /** Ends this because the process exits. The caller deletes the keys. */

@@ -23,7 +23,7 @@ export interface Turn<S extends Stop> {
 class Waiter<S extends Stop> implements AbortListener {
   constructor(
     private readonly line: Line<S>,
-    private readonly stop: S,
+    readonly stop: S,
     private readonly resolve: (turn: Turn<S>) => void,
     private readonly reject: (error: Error) => void,
     readonly onQueued: ((ahead: number) => void) | undefined,
@@ -64,6 +64,10 @@ class Line<S extends Stop> {
   private release: Release | undefined;
 
   constructor(private readonly holder: Holder) {}
+
+  get first(): Waiter<S> | undefined {
+    return this.waiters.keys().next().value;
+  }
 
   join(waiter: Waiter<S>): void {
     const arrival = ++this.arrivals;
@@ -143,6 +147,12 @@ export class LocalQueues<S extends Stop> {
   /** The place that was taken last; undefined when all are free. */
   newest(name: string): QueueTicket | undefined {
     return this.queues.get(name)?.newest;
+  }
+
+  /** True when the caller with this stop is the first waiter, and the newest occupant is leaving. */
+  isNext(name: string, stop: S): boolean {
+    const queue = this.queues.get(name);
+    return queue?.newest?.claim?.withdrawal !== undefined && queue.line?.first?.stop === stop;
   }
 
   private queueOf(name: string): Occupancy<S> {

@@ -2,6 +2,7 @@ import { abortable } from '../../base/cancellation.js';
 import { type Holder, type Release } from '../../base/process-hold.js';
 import { type StopSignal } from '../../base/stop.js';
 import { type ClientLeases } from '../../lease/client-leases.js';
+import { type Lease } from '../../lease/lease.js';
 import { type CoordinationLog } from './coordination-log.js';
 import { LiveSession } from './live-session.js';
 
@@ -61,11 +62,12 @@ export class SessionPool {
     }
   }
 
-  /** Revokes all sessions. */
-  async close(): Promise<void> {
+  /** Revokes all sessions, except those with a kept lease. */
+  async close(kept: ReadonlySet<Lease>): Promise<void> {
     this.isClosed = true;
     await Promise.allSettled(this.granting.values());
-    await Promise.all([...this.granted.values()].map((session) => session.close()));
+    const unused = [...this.granted.values()].filter(({ lease }) => !kept.has(lease));
+    await Promise.all(unused.map((session) => session.close()));
     this.granted.clear();
   }
 }

@@ -4,12 +4,12 @@ import { type Value } from '../../base/key-range.js';
 import { whenAborted } from '../../base/stop.js';
 import { type ConcurrencyContext } from '../claims/context.js';
 import { type Election } from './election.js';
-import { defaultDrainMs, type LiveLeadership } from './live-leadership.js';
+import { defaultDrain, type Drain, givenDrain, type LiveLeadership } from './live-leadership.js';
 
 export interface CampaignSettings {
   readonly value: Value | undefined;
   readonly cooldownMs: number;
-  readonly drainMs: number;
+  readonly drain: Drain;
 }
 
 /** @throws InvalidArgumentError for a cooldown or a drain that is no duration. */
@@ -20,7 +20,7 @@ export function campaignSettings(options: {
 }): CampaignSettings {
   return {
     value: options.value,
-    drainMs: durationMs(options.drain ?? defaultDrainMs, 'drain'),
+    drain: givenDrain(options.drain) ?? defaultDrain,
     cooldownMs: durationMs(options.cooldown ?? '1s', 'cooldown'),
   };
 }
@@ -169,7 +169,7 @@ export class Campaign {
   }
 
   private async lead(leadership: LiveLeadership, interruption: AbortSignal): Promise<State> {
-    leadership.drainMs = this.settings.drainMs;
+    leadership.usualDrain = this.settings.drain;
     // The inputs can have changed while the election's response was on its way.
     if (interruption.aborted || this.context.closing.aborted) {
       void leadership.stepDown();
@@ -190,7 +190,10 @@ export class Campaign {
   }
 
   private async resign(leadership: LiveLeadership, term: Term, end: TermEnd): Promise<State> {
-    const sequel = await term.conclude(leadership.stepDown(), end);
+    // An ineligible leader may be unable to end its work, so even a default drain limits its key.
+    const isIneligible = end === 'cancelled' && this.signal?.aborted !== true && leadership.isHeld();
+    const drain = isIneligible ? leadership.usualDrain.ms : undefined;
+    const sequel = await term.conclude(leadership.stepDown({ drain }), end);
     return { name: sequel === 'end' || this.context.closing.aborted ? 'ended' : 'cooldown' };
   }
 

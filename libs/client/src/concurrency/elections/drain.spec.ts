@@ -1,3 +1,4 @@
+import { BehaviorSubject } from 'rxjs';
 import { describe, expect, it } from 'vitest';
 import { pause } from '../../base/cancellation.js';
 import { FakeWorld } from '../../testing/fake-client.js';
@@ -30,29 +31,108 @@ async function leading(work: Work, options: RunAsLeaderOptions = {}) {
 
 describe("a leader's drain", () => {
   it.each([
-    ['20s', '25s', 20_000],
-    ['20s', '3s', 2_000],
-    ['2s', '25s', 2_000],
-    ['2m', '2m', 54_000],
-    ['20s', undefined, 5_000],
-    [undefined, undefined, 5_000],
+    ['20s', '25s', 20_000, 20_000],
+    ['20s', '3s', 2_000, 2_000],
+    ['2s', '25s', 2_000, 2_000],
+    ['2m', '2m', 54_000, 119_000],
+    ['20s', undefined, 5_000, 20_000],
+    [undefined, '25s', 5_000, 24_000],
+    [undefined, undefined, 5_000, 300_000],
   ] as const)(
-    'P19 with a drain of %s and of %s at close(), keeps the key for %d ms',
-    async (drain, closeDrain, keptMs) => {
-      const { clock, client, leadership, result, second } = await leading(hang, { drain });
+    'P19 with a drain of %s and of %s at close(), leads for %d ms, and keeps the key for %d ms',
+    async (drain, closeDrain, ledMs, keptMs) => {
+      const { clock, client, leadership, result, second } = await leading((_, sleep) => sleep(300_000), {
+        drain,
+      });
       const closed = outcomeOf(client.close({ drain: closeDrain }));
-      expect(leadership.remainingMs()).toBe(keptMs);
-      await clock.advance(keptMs - 1);
-      expect([leadership.stopping.aborted, leadership.signal.aborted, second.settled]).toEqual([
-        true,
-        false,
-        false,
-      ]);
+      expect(leadership.remainingMs()).toBe(ledMs);
+      await clock.advance(ledMs - 1);
+      expect([leadership.stopping.aborted, leadership.signal.aborted]).toEqual([true, false]);
+      expect(second.settled).toBe(false);
       await clock.advance(1);
-      expect([leadership.signal.aborted, second.settled, closed.settled]).toEqual([true, true, true]);
+      expect([leadership.signal.aborted, closed.settled]).toEqual([true, true]);
       expect(result).toEqual({ settled: true, value: undefined });
+      if (keptMs > ledMs) {
+        await clock.advance(keptMs - ledMs - 1);
+        expect(second.settled).toBe(false);
+        await clock.advance(1);
+      }
+      expect(second.settled).toBe(true);
     },
   );
+
+  it('resolves resign() after 5 s, warns, and transfers the leadership when the work has ended', async () => {
+    const { world, clock, leadership, second, third } = await leading((_, sleep) => sleep(100_000));
+    const resigned = outcomeOf(leadership.resign({ to: 'third' }));
+    await clock.advance(5_000);
+    expect([resigned.settled, await leadership.done]).toEqual([true, 'closed']);
+    expect(world.warnings).toMatchObject([{ code: 'release-delayed' }]);
+    await clock.advance(94_999);
+    expect(third.settled).toBe(false);
+    await clock.advance(1);
+    expect([second.settled, third.settled]).toEqual([false, true]);
+  });
+
+  it('is limited by the drain of a later resign()', async () => {
+    const { clock, leadership, second } = await leading(hang);
+    void leadership.resign();
+    await clock.advance(60_000);
+    void leadership.resign({ drain: '2s' });
+    await clock.advance(1_999);
+    expect(second.settled).toBe(false);
+    await clock.advance(1);
+    expect(second.settled).toBe(true);
+  });
+
+  it.each([
+    ['becomes ineligible', true],
+    ['unsubscribes', false],
+  ])('of 5 s limits the key of a participant that %s: %s', async (_, isIneligible) => {
+    const world = new FakeWorld();
+    const eligible$ = new BehaviorSubject(true);
+    const participation = world
+      .client()
+      .elections.election('e')
+      .participate({ eligible$ })
+      .subscribe(
+        (state) => state.role === 'leader' && state.leadership.waitUntil(pause(world.clock, 60_000)),
+      );
+    await world.clock.settle();
+    if (isIneligible) eligible$.next(false);
+    else participation.unsubscribe();
+    await world.clock.advance(5_000);
+    expect(world.store.keys()).toHaveLength(isIneligible ? 0 : 1);
+  });
+
+  it.each(['resign', 'close'])(
+    'lets work that awaits %s() continue at once, and keeps its key',
+    async (method) => {
+      const world = new FakeWorld();
+      const client = world.client();
+      const leadership = await client.elections.election('e').campaign();
+      const work = leadership.runWithin(async () => {
+        await pause(world.clock, 100);
+        await (method === 'close' ? client.close() : leadership.resign());
+        return world.store.keys();
+      });
+      leadership.waitUntil(work);
+      const keys = outcomeOf(work);
+      await world.clock.advance(100);
+      expect([keys.value, world.store.keys()]).toEqual([[leadership.key], []]);
+    },
+  );
+
+  it('keeps the key at close() for a function of runWithin', async () => {
+    const world = new FakeWorld();
+    const client = world.client();
+    const leadership = await client.elections.election('e').campaign();
+    void leadership.runWithin(() => pause(world.clock, 60_000));
+    await client.close();
+    await world.clock.advance(59_999);
+    expect([leadership.signal.aborted, world.store.keys()]).toEqual([true, [leadership.key]]);
+    await world.clock.advance(1);
+    expect(world.store.keys()).toEqual([]);
+  });
 
   it('is shortened by a later close()', async () => {
     const { clock, client, leadership, second } = await leading(hang, { drain: '20s' });
@@ -66,7 +146,7 @@ describe("a leader's drain", () => {
   });
 
   it('gets 1 s for the release after the default of 5 s', async () => {
-    const { world, clock, client } = await leading(hang);
+    const { world, clock, client } = await leading((_, sleep) => sleep(4_999));
     world.store.partition();
     const closed = outcomeOf(client.close());
     await clock.advance(5_999);

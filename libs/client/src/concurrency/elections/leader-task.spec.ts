@@ -58,8 +58,8 @@ describe('runAsLeader', () => {
 
   it('P19 cuts the drain off: by its own limit, and by the deadline that stood when it began', async () => {
     for (const [drain, limitMs] of [
-      ['3s', 3_000],
-      ['60s', 8_000],
+      [3_000, 3_000],
+      [60_000, 8_000],
     ] as const) {
       const world = new FakeWorld();
       const stop = new AbortController();
@@ -72,8 +72,10 @@ describe('runAsLeader', () => {
       await world.clock.advance(1);
       expect(work.leadership?.signal.aborted).toBe(true);
       expect(work.leadership?.isHeld()).toBe(false);
-      expect(world.store.keys()).toEqual([]);
       expect(result.error).toMatchObject({ code: 'cancelled' });
+      expect(world.store.keys()).toHaveLength(drain > limitMs ? 1 : 0);
+      await world.clock.advance(drain - limitMs);
+      expect(world.store.keys()).toEqual([]);
     }
   });
 

@@ -140,7 +140,7 @@ export class LeaderTask implements Candidate {
         if (!closing.aborted) await this.settledBeforeNext(finished);
         return 'again';
       case 'throw':
-        await settledWithin(clock, this.settings.drainMs, finished);
+        await settledWithin(clock, this.settings.drain.ms, finished);
         throw error;
       case 'exit':
         await this.exitUnlessSettled(leadership, finished);
@@ -158,11 +158,11 @@ export class LeaderTask implements Candidate {
   private async settledBeforeNext(finished: Promise<Outcome>): Promise<void> {
     try {
       const untilClosed = abortable(finished, this.context.closing).catch(() =>
-        settledWithin(this.context.clock, this.settings.drainMs, finished),
+        settledWithin(this.context.clock, this.settings.drain.ms, finished),
       );
       await abortable(untilClosed, this.options.signal);
     } catch (error) {
-      await settledWithin(this.context.clock, this.settings.drainMs, finished);
+      await settledWithin(this.context.clock, this.settings.drain.ms, finished);
       throw error;
     }
   }

@@ -12,7 +12,10 @@ export interface ResignOptions {
    * other etcd clients ignore it. Default: the next candidate.
    */
   readonly to?: string;
-  /** How long work passed to `waitUntil` may take, up to the local lease deadline. Default: the `drain` of `runAsLeader` or `participate`, or 5 s. */
+  /**
+   * How long the leader's work may take, before the next candidate leads. Default: the `drain` of `runAsLeader` or
+   * `participate`, or else no limit.
+   */
   readonly drain?: Duration;
 }
 
@@ -50,9 +53,10 @@ export interface Leadership extends Held {
    */
   waitUntil(work: Promise<unknown>): void;
   /**
-   * Waits for the leader's work to finish, then transfers leadership to the next candidate. The wait is limited by
-   * `drain`, and by the local lease deadline at the time of this call. After that, `signal` aborts and leadership ends
-   * anyway. Idempotent: the first call's `drain` applies, and the first `to` that is given before the work ends.
+   * Waits for the leader's work to finish, then transfers leadership to the next candidate. The call waits at most for
+   * `drain`, or 5 s, and until the local lease deadline at the time of this call. After that, `signal` aborts, but the next
+   * candidate still waits for the work, unless a `drain` has passed. Idempotent: the first `drain` applies, and the first
+   * `to` that is given before the work ends.
    *
    * In the leader's own function, the call waits only for other work. The key stays until that function has ended. That
    * includes timers and listeners that the function has started; there, await `done` for the end of the leadership.

@@ -1,5 +1,5 @@
 import { abortable } from '../../base/cancellation.js';
-import { durationMs } from '../../base/duration.js';
+import { type Duration, durationMs } from '../../base/duration.js';
 import { asConclaveError } from '../../base/error-mapping.js';
 import {
   CancelledError,
@@ -13,14 +13,32 @@ import { type CallOptions } from '../../base/kv-store.js';
 import { heldUntil } from '../../base/process-hold.js';
 import { op } from '../../kv/operations.js';
 import { type FencingToken } from '../fencing/fence.js';
+import { AwaitedWork } from '../claims/awaited-work.js';
 import { type DrainTimes } from '../claims/closing.js';
 import { callsInChain } from '../claims/held-chain.js';
 import { HeldClaim, type HeldKind } from '../claims/held-claim.js';
 import { readQueuesAtOnce } from '../claims/queue-entries.js';
-import { LeaderWork } from './leader-work.js';
 import { type Leadership, type ResignOptions, type LeadershipRecord } from './leadership.js';
 
-export const defaultDrainMs = 5_000;
+/** How long a resigning leader still leads while it has work. */
+export interface Drain {
+  readonly ms: number;
+  /** True if the key is deleted afterwards even under running work, as when the user has set the time. */
+  readonly limitsKey: boolean;
+}
+
+export const defaultDrain: Drain = { ms: 5_000, limitsKey: false };
+
+/** Undefined if the user has set none. @throws InvalidArgumentError */
+export function givenDrain(drain: Duration | undefined): Drain | undefined {
+  // JavaScript callers also write null for an option that they leave out.
+  return drain === undefined || drain === null
+    ? undefined
+    : { ms: durationMs(drain, 'drain'), limitsKey: true };
+}
+
+/** Receives the reason why the leadership ends. */
+type LastStep = (how: LossReason | 'resigned') => Promise<unknown>;
 
 /** The words for messages about a leadership. */
 export class LeadershipKind implements HeldKind {
@@ -39,15 +57,19 @@ export class LeadershipKind implements HeldKind {
  * A leadership and its one drain, which every way to resign uses: `resign()`, a campaign that ends, and `close()`.
  *
  * Invariants: `stop` aborts as soon as the leadership resigns or is lost, and `done` settles after that. While a
- * resigning leader has work, the end of the drain is its limit.
+ * resigning leader has work, the end of the drain is its limit. Its key outlasts that work, unless a drain limits it.
  */
 export class LiveLeadership extends HeldClaim implements Leadership {
   /** The drain of a resignation that names none. */
-  drainMs: number = defaultDrainMs;
+  usualDrain: Drain = defaultDrain;
   private settle: (how: LossReason | 'resigned') => void = () => undefined;
   private readonly stop = new AbortController();
-  private readonly work = new LeaderWork();
-  private readonly lastSteps: (() => Promise<unknown>)[] = [];
+  private readonly work = new AwaitedWork();
+  private readonly lastSteps: LastStep[] = [];
+  /** See {@link leadUntil}. */
+  private delay: Promise<unknown> | undefined;
+  /** Identifies the function of `runWithin` whose result is passed to `waitUntil`, so that it does not wait for itself. */
+  private readonly callsByResult = new WeakMap<Promise<unknown>, object>();
   private readonly lossErrors = new WeakSet<object>();
   /** On the monotonic clock. Undefined until the leader resigns. */
   private drainEndsAt: number | undefined;
@@ -79,14 +101,22 @@ export class LiveLeadership extends HeldClaim implements Leadership {
     await this.guardOwn((txn) => txn.do(...puts), options);
   }
 
+  override runWithin<T>(fn: () => T): T {
+    if (this.isCalledFromWork()) return super.runWithin(fn);
+    const call = {};
+    const result = this.runInCall(call, fn);
+    if (result instanceof Promise) this.callsByResult.set(result, call);
+    return result;
+  }
+
   waitUntil(work: Promise<unknown>): void {
-    this.endWith(this.work.begin(), work);
+    this.endWith(this.work.begin(this.callsByResult.get(work) ?? {}), work);
     this.limitWork();
   }
 
   /** Runs one of the leader's own functions. A resignation waits for it, except inside that function. */
   perform<T>(fn: () => Promise<T>): Promise<T> {
-    const call = this.work.begin();
+    const call = this.work.begin({});
     this.limitWork();
     const running = this.runInCall(call, async () => fn());
     this.endWith(call, running);
@@ -98,10 +128,14 @@ export class LiveLeadership extends HeldClaim implements Leadership {
     void this.claim.session.work.track(work.then(end, end));
   }
 
-  /** True when the caller comes from a function of {@link perform} that has not settled. */
-  isCalledFromWork(): boolean {
+  /** True when the innermost of the leader's functions that the caller comes from has not settled. */
+  isCalledFromOwnFunction(): boolean {
     const [call] = callsInChain(this);
     return call !== undefined && this.work.has(call);
+  }
+
+  override isCalledFromWork(): boolean {
+    return callsInChain(this).some((call) => this.work.has(call));
   }
 
   /** Returns a `runWithin` whose functions belong to the current call of {@link perform}. */
@@ -115,9 +149,17 @@ export class LiveLeadership extends HeldClaim implements Leadership {
     return error instanceof LeadershipLostError && this.lossErrors.has(error);
   }
 
-  /** Adds a step to a resignation. It follows the work of {@link waitUntil} within the same drain, while the key is held. */
-  finishWith(step: () => Promise<unknown>): void {
+  /**
+   * Adds a last step, which counts as work. In a resignation it follows the work of {@link waitUntil}. If the drain passes
+   * or the leadership is lost before that, it begins at once, because it may be what ends the other work.
+   */
+  finishWith(step: LastStep): void {
     this.lastSteps.push(step);
+  }
+
+  /** Delays a resignation, at most for its drain. Unlike work, this never keeps the key afterwards. */
+  leadUntil(until: Promise<unknown>): void {
+    this.delay = until.then(() => (this.delay = undefined));
   }
 
   async resign(options: ResignOptions = {}): Promise<void> {
@@ -134,12 +176,16 @@ export class LiveLeadership extends HeldClaim implements Leadership {
    * @throws InvalidArgumentError when `drain` is not a valid duration.
    */
   stepDown({ drain, to }: ResignOptions = {}): Promise<void> {
-    const drainMs = durationMs(drain ?? this.drainMs, 'drain');
+    const given = givenDrain(drain);
     this.endUse();
     this.successor ??= to;
     if (this.drainEndsAt === undefined) {
-      this.beginDrain(drainMs);
+      this.beginDrain(given ?? this.usualDrain);
       this.handOver();
+    } else if (given !== undefined && this.keysLimitAt === Infinity) {
+      this.keysLimitAt = this.context.clock.monotonic() + given.ms;
+      this.shortenDrain(given.ms);
+      this.context.kept.reviewLimits();
     }
     return this.resigned;
   }
@@ -147,14 +193,11 @@ export class LiveLeadership extends HeldClaim implements Leadership {
   drain({ leaderMs }: DrainTimes): Promise<unknown> {
     if (this.drainEndsAt === undefined) {
       this.endUse();
-      this.beginDrain(Math.min(this.drainMs, leaderMs));
+      this.beginDrain(this.usualDrain, leaderMs);
       // The client knows of no work to wait for, so only the signal can stop what the application does as the leader.
       if (!this.hasWork) this.end('closed');
       this.handOver();
-    } else {
-      this.drainEndsAt = Math.min(this.drainEndsAt, this.context.clock.monotonic() + leaderMs);
-      this.limitWork();
-    }
+    } else this.shortenDrain(leaderMs);
     return this.drained;
   }
 
@@ -177,15 +220,33 @@ export class LiveLeadership extends HeldClaim implements Leadership {
   }
 
   private get hasWork(): boolean {
-    return !this.work.isIdle || this.lastSteps.length > 0;
+    return !this.work.isIdle || this.lastSteps.length > 0 || this.delay !== undefined;
   }
 
-  private beginDrain(drainMs: number): void {
+  protected override get isWorking(): boolean {
+    return !this.work.isIdle || super.isWorking;
+  }
+
+  protected override async workEnded(): Promise<void> {
+    while (this.isWorking) await Promise.all([this.work.idle(), super.workEnded()]);
+  }
+
+  private beginDrain({ ms, limitsKey }: Drain, atMostMs = Infinity): void {
     // Reading the remaining time can report a loss, whose listeners may resign again.
     this.drainEndsAt = this.context.clock.monotonic();
-    this.drainEndsAt += Math.min(drainMs, this.remainingMs());
+    if (limitsKey) this.keysLimitAt = this.drainEndsAt + ms;
+    this.drainEndsAt += Math.min(ms, atMostMs, this.remainingMs());
     this.limitWork();
     this.abortStopping(new CancelledError(`${this.key} resigns`));
+  }
+
+  private shortenDrain(atMostMs: number): void {
+    this.drainEndsAt = Math.min(this.drainEndsAt ?? Infinity, this.context.clock.monotonic() + atMostMs);
+    this.limitWork();
+  }
+
+  private beginLastSteps(how: LossReason | 'resigned'): void {
+    for (const step of this.lastSteps.splice(0)) this.waitUntil(step(how));
   }
 
   private limitWork(): void {
@@ -199,8 +260,9 @@ export class LiveLeadership extends HeldClaim implements Leadership {
     while (this.isHeld() && this.hasWork) {
       this.limitWork();
       await Promise.race([this.work.idle(), this.done]);
-      if (this.work.isIdle && this.isHeld())
-        for (const step of this.lastSteps.splice(0)) this.waitUntil(step());
+      if (!this.work.isIdle || !this.isHeld()) continue;
+      if (this.lastSteps.length > 0) this.beginLastSteps('resigned');
+      else await Promise.race([this.delay, this.done]);
     }
     // The work has ended in time, so the drain does not limit the transfer.
     this.setLimit(undefined);
@@ -215,15 +277,19 @@ export class LiveLeadership extends HeldClaim implements Leadership {
     );
   }
 
+  /** Resolves when the key is deleted, or is kept for work that has outlasted the drain. It then runs again later. */
   private async drainAndDelete(): Promise<void> {
+    const again = (): Promise<void> => this.drainAndDelete();
     // A hold that `close()` has ended waits too, so that an exit in the same tick still follows `releaseOnExit`.
     if (this.hasWork || !this.isHeld()) await (this.drained = this.finishWork());
+    if (this.keepKeysForWork(again)) return;
     const to = this.successor;
     if (to !== undefined && this.keepsKeys)
       await this.cede(to).catch((error: unknown) =>
         this.logFailedTransfer(to, asConclaveError(error).message),
       );
     while (this.hasWork && this.isHeld()) await (this.drained = this.finishWork());
+    if (this.keepKeysForWork(again)) return;
     await this.giveBack();
     await this.deleteKeys();
   }
@@ -268,7 +334,9 @@ export class LiveLeadership extends HeldClaim implements Leadership {
 
   protected override ended(how: 'released' | LossReason): void {
     this.abortStopping(this.signal.aborted ? this.signal.reason : new CancelledError(`${this.key} resigned`));
-    this.settle(how === 'released' ? 'resigned' : how);
+    const reason = how === 'released' ? 'resigned' : how;
+    this.beginLastSteps(reason);
+    this.settle(reason);
   }
 
   private abortStopping(reason: unknown): void {

@@ -28,7 +28,10 @@ export interface ParticipateOptions {
   readonly cooldown?: Duration;
   /** Emits whether this participant may be a candidate. On false, a leader resigns. Default: always eligible. */
   readonly eligible$?: Observable<boolean>;
-  /** How long the work of a resigning leader may take to finish; default 5 s. */
+  /**
+   * How long the work of a resigning leader may take, before the next candidate leads. Default: `signal` aborts after 5 s,
+   * but the next candidate waits for the work, unless the leader has become ineligible.
+   */
   readonly drain?: Duration;
 }
 

@@ -3,7 +3,6 @@ import { type ConclaveError, HoldLimitError, LockLostError, type LossReason } fr
 import { watchOwnKeyAfterMs } from '../claims/claim.js';
 import { type DrainTimes } from '../claims/closing.js';
 import { type ConcurrencyContext } from '../claims/context.js';
-import { isInChain } from '../claims/held-chain.js';
 import { HeldClaim, type HeldKind } from '../claims/held-claim.js';
 import { type LockHandle } from './mutex.js';
 
@@ -34,16 +33,17 @@ export class LiveLockHandle extends HeldClaim implements LockHandle {
   }
 
   /** Undefined when no function runs under the lock, or when that function is the caller, which would wait for itself. */
-  functionsEnded(): Promise<void> | undefined {
-    return this.functions.isIdle || isInChain(this) ? undefined : this.functions.idle();
+  functionsEnded(): Promise<unknown> | undefined {
+    return this.isWorking && !this.isCalledFromWork() ? this.workEnded() : undefined;
   }
 
   /** Aborts the signal at once, but keeps the keys while a function runs, so that the next holder does not overlap. */
   async drain({ lockMs }: DrainTimes): Promise<void> {
-    const functionsEnded = this.functionsEnded();
+    const { clock } = this.context;
     this.end('closed');
-    if (functionsEnded !== undefined && this.keepsKeys)
-      await settledWithin(this.context.clock, lockMs, functionsEnded);
+    if (!this.isWorking || !this.keepsKeys) return;
+    const untilLimitMs = Math.max(0, this.keysLimitAt - clock.monotonic());
+    await settledWithin(clock, Math.min(lockMs, untilLimitMs), this.workEnded());
   }
 
   /** Ends the hold after `limitMs`. Its keys are deleted when its functions have ended, or `graceMs` later. */
@@ -56,12 +56,15 @@ export class LiveLockHandle extends HeldClaim implements LockHandle {
       this.passedOn = settledWithin(clock, graceMs, this.functions.idle()).then(() => this.deleteKeys());
       this.end(reason);
     };
-    this.setLimit({ at: clock.monotonic() + limitMs, option: 'maxHold', reason, reached });
+    const at = clock.monotonic() + limitMs;
+    this.keysLimitAt = at + graceMs;
+    this.setLimit({ at, option: 'maxHold', reason, reached });
   }
 
-  /** Like {@link release}, and also waits for the deletion after `maxHold`. The function itself must not await it. */
+  /** Like {@link release}, and also waits for the deletion after `maxHold` or `close()`. The function itself must not await it. */
   releaseAfterFunction(): Promise<void> {
     const released = this.release();
+    if (this.context.closing.aborted && !this.isWorking) return this.deleteKeys();
     return this.passedOn ?? released;
   }
 

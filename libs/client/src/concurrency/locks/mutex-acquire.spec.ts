@@ -28,7 +28,7 @@ describe('mutex: acquire and release', () => {
     const client = world.client();
     world.store.dropAnswers('txn', 1_000, lockPut);
     const acquiring = outcomeOf(client.locks.mutex('m').acquire({ wait: '2s' }));
-    await world.clock.advance(3_000);
+    await world.clock.advance(7_000);
     expect(acquiring.error).toBeInstanceOf(LockTimeoutError);
     expect(world.store.keys()).toEqual([]);
     // A late put could bring the key back as long as its lease lives. Without the lease it cannot.

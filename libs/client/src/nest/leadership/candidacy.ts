@@ -1,5 +1,5 @@
 import { type FailedElection, outcomeReasonMax } from '@conclave/config-model';
-import { BehaviorSubject, distinctUntilChanged, type Observable } from 'rxjs';
+import { BehaviorSubject, combineLatest, distinctUntilChanged, map, type Observable } from 'rxjs';
 import { isConclaveError } from '../../base/errors.js';
 import { type Clock, type Timer } from '../../base/runtime.js';
 import { type ConclaveClient } from '../../client.js';
@@ -27,7 +27,11 @@ const reportedMs = 3_600_000;
  */
 export class Candidacy {
   private readonly eligible = new BehaviorSubject(true);
-  readonly eligible$: Observable<boolean> = this.eligible.pipe(distinctUntilChanged());
+  private readonly pauses = new BehaviorSubject(0);
+  readonly eligible$: Observable<boolean> = combineLatest([this.eligible, this.pauses]).pipe(
+    map(([isEligible, pauses]) => isEligible && pauses === 0),
+    distinctUntilChanged(),
+  );
   private leadership: Leadership | undefined;
   /** Set while the current leadership has a failure. */
   private reason: string | undefined;
@@ -42,6 +46,12 @@ export class Candidacy {
     this.isWithdrawn = true;
     this.timer?.cancel();
     if (this.leadership === undefined) this.eligible.next(false);
+  }
+
+  /** Stays out of the queue until the handlers of a term have settled, because the next term could not begin its work. */
+  pauseUntil(settled: Promise<unknown>): void {
+    this.pauses.next(this.pauses.value + 1);
+    void settled.then(() => this.pauses.next(this.pauses.value - 1));
   }
 
   /** Call it when a leadership begins or ends. */

@@ -63,7 +63,8 @@ export class LeaderRole {
   /** Like {@link leadership}, but a resigning leader still has it for calls from its own unsettled work. */
   get leadershipOfCaller(): Leadership | undefined {
     const { current } = this;
-    const isOwnWork = current instanceof LiveLeadership && current.isCalledFromWork() && current.isHeld();
+    const isOwnWork =
+      current instanceof LiveLeadership && current.isCalledFromOwnFunction() && current.isHeld();
     return isOwnWork ? current : this.leadership;
   }
 
@@ -100,9 +101,9 @@ export class LeaderRole {
       ...(ttl === undefined ? {} : { ttl }),
       ...(releaseOnExit === undefined ? {} : { releaseOnExit }),
     });
-    const drain = this.surroundings.drainMs;
+    const { drain } = this.surroundings;
     const states = election.participate({
-      drain,
+      ...(drain.limitsKey ? { drain: drain.ms } : {}),
       eligible$: this.candidacy.eligible$,
       ...(cooldown === undefined ? {} : { cooldown }),
       ...(typeof advertiseUrl === 'string' ? { value: advertiseUrl } : {}),
@@ -120,7 +121,7 @@ export class LeaderRole {
 
   /**
    * Tells the work of the leader to finish. The key stays until `end`, or until the drain or the local
-   * deadline is over.
+   * deadline is over. Running work can keep it for longer.
    */
   drain(): void {
     if (this.isOver) return;
@@ -129,12 +130,11 @@ export class LeaderRole {
     if (this.current === undefined) return this.participation?.unsubscribe();
     const { current } = this;
     if (current instanceof LiveLeadership) {
-      // `waitUntil` would delay `@OnDeposed` until the drain is over.
-      current.finishWith(() => this.mayGo);
+      current.leadUntil(this.mayGo);
       this.resigning = current.stepDown();
     } else {
-      current.waitUntil(this.mayGo);
-      this.resigning = current.resign({ drain: this.surroundings.drainMs });
+      current.waitUntil(Promise.race([this.mayGo, current.done]));
+      this.resigning = current.resign();
     }
   }
 
@@ -144,20 +144,31 @@ export class LeaderRole {
     this.letGo();
     await this.resigning;
     this.participation?.unsubscribe();
-    await Promise.all([...this.listeners.values()].map((listener) => listener.settled()));
+    await this.handlersSettled();
+  }
+
+  private handlersSettled(): Promise<unknown> {
+    return Promise.all([...this.listeners.values()].map((listener) => listener.settled()));
   }
 
   private onState(state: ElectionState): void {
     const leadership = 'leadership' in state ? state.leadership : undefined;
     this.known = 'leadership' in state ? null : state.leader;
     if (leadership === this.current) return;
+    if (leadership === undefined) return this.endTerm();
     this.current = leadership;
     this.candidacy.follow(leadership);
-    if (leadership === undefined) return;
+    if (leadership instanceof LiveLeadership) leadership.usualDrain = this.surroundings.drain;
     if (this.surroundings.logs) this.log(leadership);
     void this.proclaim(leadership);
     for (const listener of this.listeners.values()) listener.follow(leadership);
     this.elected.next();
+  }
+
+  private endTerm(): void {
+    this.current = undefined;
+    this.candidacy.follow(undefined);
+    this.candidacy.pauseUntil(this.handlersSettled());
   }
 
   private log(leadership: Leadership): void {
@@ -187,8 +198,7 @@ export class LeaderRole {
   }
 
   private onFailure(error: unknown): void {
-    this.current = undefined;
-    this.candidacy.follow(undefined);
+    this.endTerm();
     this.participation = undefined;
     if (this.isOver) return;
     logFailure(`cannot join the election '${this.election}'; retrying`, error);

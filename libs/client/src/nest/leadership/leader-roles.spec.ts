@@ -110,14 +110,46 @@ describe('a voluntary handover', () => {
     expect(told).toEqual(['worker 1 down: resigned', 'worker 2 up', 'worker 2 is up']);
   });
 
-  it('names a handler that outlasts the drain, and does not call it again', async () => {
-    const [first] = await two();
-    first.downWaitsFor = after(60_000);
-    void first.leadership!.resign();
+  it.each([
+    [undefined, 60_000],
+    ['8s', 8_000],
+  ] as const)(
+    'with a drain of %s, waits for a slow @OnDeposed for %d ms, and names it',
+    async (drain, keptMs) => {
+      const first = (await world.start({ providers: [Worker] }, { shutdown: { drain } })).get(Worker);
+      await world.start({ providers: [Worker] });
+      first.downWaitsFor = after(60_000);
+      told.length = 0;
+      void first.leadership!.resign();
+      await world.clock.advance(keptMs - 1);
+      expect(told).toEqual(['worker 1 down: resigned']);
+      await world.clock.advance(1);
+      expect(told).toEqual(['worker 1 down: resigned', 'worker 2 up', 'worker 2 is up']);
+      expect(world.logs.has('warn Worker.down did not finish within the drain')).toBe(true);
+    },
+  );
+
+  it('calls @OnDeposed when the drain has passed, and elects the next leader when @OnElected has ended too', async () => {
+    const module = await world.compile({ providers: [Worker] });
+    const first = module.get(Worker);
+    first.upWaitsFor = after(30_000);
+    await module.init();
+    await world.clock.settle();
+    await world.start({ providers: [Worker] });
     told.length = 0;
-    await world.clock.advance(61_000);
-    expect(told).toEqual(['worker 1 down: resigned', 'worker 2 up', 'worker 2 is up']);
-    expect(world.logs.has('warn Worker.down did not finish within the drain')).toBe(true);
+    void first.leadership!.resign();
+    await world.clock.advance(8_000);
+    expect(told).toEqual(['worker 1 down: closed']);
+    await world.clock.advance(22_000);
+    expect(told.slice(1)).toEqual(['worker 1 is up', 'worker 2 up', 'worker 2 is up']);
+  });
+
+  it('hands over after the default drain when the leader yields after a failure', async () => {
+    const first = (await world.start({ providers: [Faulty, Worker] })).get(Worker);
+    first.downWaitsFor = after(60_000);
+    const second = (await world.start({ providers: [Worker] })).get(Worker);
+    await world.clock.advance(10_000);
+    expect(second.leadership?.isHeld()).toBe(true);
   });
 });
 
@@ -340,50 +372,24 @@ describe('@OnElected and @OnDeposed', () => {
     ]);
   });
 
-  it('P21 a leadership that is over while the handlers of the one before run is not told', async () => {
-    const module = await world.start({ providers: [Worker] });
-    const worker = module.get(Worker);
-    let end = (): void => undefined;
-    worker.downWaitsFor = new Promise((resolve) => (end = resolve));
-    await depose(worker);
-    await world.clock.advance(2_000);
-    const [second] = world.store.keys();
-    expect(second).toBeDefined();
-    world.store.deleteKey(second ?? '');
-    await world.clock.settle();
-    end();
-    await world.clock.advance(2_000);
-    const downs = told.filter((line) => line.includes('down'));
-    const ups = told.filter((line) => line.endsWith(' up') && !line.includes('is up'));
-    expect(downs).toHaveLength(1);
-    expect(ups).toHaveLength(2);
-    expect(worker.leadership?.isHeld()).toBe(true);
-  });
-
-  it('waits for the handler of the election before it tells the end, and not for ever', async () => {
-    const module = await world.start({ providers: [Worker] }, { shutdown: { drain: '4s' } });
-    const worker = module.get(Worker);
-    await depose(worker);
-    let end = (): void => undefined;
-    worker.upWaitsFor = new Promise((resolve) => (end = resolve));
-    await world.clock.advance(2_000);
-    told.length = 0;
-    await depose(worker);
-    await world.clock.advance(3_000);
-    expect(told).toEqual([]);
-    end();
-    await world.clock.settle();
-    expect(told.slice(0, 2)).toEqual(['worker 1 is up', 'worker 1 down: key-deleted']);
-    worker.upWaitsFor = new Promise(() => undefined);
-    await depose(worker);
-    await world.clock.advance(2_000);
-    told.length = 0;
-    await depose(worker);
-    await world.clock.advance(3_999);
-    expect(told).toEqual([]);
-    await world.clock.advance(1);
-    expect(told[0]).toBe('worker 1 down: key-deleted');
-  });
+  it.each(['upWaitsFor', 'downWaitsFor'] as const)(
+    'P21 report a loss at once, and campaign again only when both have settled: %s',
+    async (handler) => {
+      const module = await world.compile({ providers: [Worker] });
+      const worker = module.get(Worker);
+      const { promise, resolve } = Promise.withResolvers<void>();
+      worker[handler] = promise;
+      await module.init();
+      await world.clock.settle();
+      await depose(worker);
+      expect(told.at(-1)).toBe('worker 1 down: key-deleted');
+      await world.clock.advance(60_000);
+      expect(world.store.keys()).toEqual([]);
+      resolve();
+      await world.clock.settle();
+      expect(told.slice(-2)).toEqual(['worker 1 up', 'worker 1 is up']);
+    },
+  );
 
   it('logs what a handler throws, tells the others, and still tells the end', async () => {
     const module = await world.start({ providers: [Faulty, Worker] });

@@ -3,7 +3,7 @@ import { declareName } from '../module/named-scopes.js';
 import { clockOf } from '../module/started-client.js';
 import { defaultConnection } from '../module/tokens.js';
 import { type ApplicationWork } from '../shutdown/application-work.js';
-import { drainMsOf } from '../shutdown/shutdown-times.js';
+import { drainOf } from '../shutdown/shutdown-times.js';
 import { LeaderRole } from './leader-role.js';
 
 /**
@@ -53,7 +53,7 @@ export class LeaderRoles {
     const client = this.connections.client(connection);
     const options = this.connections.options(connection);
     const logs = options.telemetry?.logger === undefined;
-    const surroundings = { clock: clockOf(options), drainMs: drainMsOf(options), work: this.work, logs };
+    const surroundings = { clock: clockOf(options), drain: drainOf(options), work: this.work, logs };
     const scoping = declareName(this.connections, connection, 'elections', election);
     const role = new LeaderRole(client, election, { ...options.elections, scoping }, surroundings);
     this.roles.set(key, role);

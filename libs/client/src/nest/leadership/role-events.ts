@@ -51,8 +51,8 @@ function handler<News>(
 }
 
 /**
- * Calls the method with the Leadership each time this instance is elected. A resigning leader waits for the method, up
- * to the drain time. If the method fails, the instance resigns in favor of a waiting candidate. If there is none, it
+ * Calls the method with the Leadership each time this instance is elected. When the instance resigns, the next
+ * leader waits for the method. If the method fails, the instance resigns in favor of a waiting candidate. If there is none, it
  * stays the leader. After the loss error of its own Leadership, as from `assertHeld`, it resigns and campaigns again.
  *
  * @example
@@ -81,9 +81,9 @@ export function OnElected(election: string, options: RoleEventOptions = {}): Han
 
 /**
  * Calls the method with the reason when this instance's leadership ends. On resignation or shutdown, the next leader
- * waits for it, up to the drain time. It is called once for each leadership for which the provider's `@OnElected`
- * methods were called: after they have settled or the drain time has passed, and before the next leadership. Errors are
- * logged.
+ * waits for it. It is called once for each leadership for which the provider's `@OnElected` methods were called: after
+ * they have settled, when the drain time has passed, or at once after a loss. The instance campaigns again only when all
+ * these methods have settled. Errors are logged.
  */
 export function OnDeposed(election: string, options: RoleEventOptions = {}): HandlerDecorator<Deposition> {
   return handler('@OnDeposed', 'deposed', election, options);

@@ -1,8 +1,7 @@
-import { settledWithin } from '../../base/cancellation.js';
 import { type Clock } from '../../base/runtime.js';
 import { type Leadership } from '../../concurrency/elections/leadership.js';
 import { interruptionWarning } from '../../concurrency/elections/leader-task.js';
-import { LiveLeadership, performAsLeader } from '../../concurrency/elections/live-leadership.js';
+import { type Drain, LiveLeadership, performAsLeader } from '../../concurrency/elections/live-leadership.js';
 import { logFailure } from '../methods/log-failure.js';
 import { logger } from '../module/logger.js';
 import { type ApplicationWork, warnOfUnfinished } from '../shutdown/application-work.js';
@@ -10,7 +9,7 @@ import { type ApplicationWork, warnOfUnfinished } from '../shutdown/application-
 /** What a listener needs from the application. */
 export interface RoleDependencies {
   readonly clock: Clock;
-  readonly drainMs: number;
+  readonly drain: Drain;
   readonly work: ApplicationWork;
   /**
    * True when this listener logs changes of the leadership. False when the client has a logger and does it.
@@ -23,7 +22,8 @@ export type RoleEvent = 'elected' | 'deposed';
 /**
  * Calls the `@OnElected` and `@OnDeposed` methods of one instance for one election.
  *
- * Invariant: the two kinds of calls alternate, beginning with an election, and each waits for the one before.
+ * Invariant: the two kinds of calls alternate, beginning with an election. `@OnDeposed` waits for `@OnElected` only
+ * while the leadership lasts.
  * A leadership that ends before its first call causes no calls at all.
  */
 export class RoleListener {
@@ -47,9 +47,6 @@ export class RoleListener {
   /** Reports a leadership. Called for each one, in order. */
   follow(leadership: Leadership): void {
     this.told = this.told.then(() => this.lead(leadership));
-    // A lost lease must not be revoked before `@OnDeposed` has settled. Any earlier, this would block a resignation.
-    const { told } = this;
-    void leadership.done.then(() => leadership.waitUntil(told));
   }
 
   /** Resolves when all calls have settled. */
@@ -59,35 +56,36 @@ export class RoleListener {
 
   private async lead(leadership: Leadership): Promise<void> {
     if (leadership.stopping.aborted || !leadership.isHeld()) return;
-    const { clock, drainMs, work } = this.surroundings;
-    let deposed: Promise<void> | undefined;
-    this.beforeHandover(leadership, () => (deposed = this.tell('deposed', 'resigned')));
-    const elected = this.tell('elected', leadership);
-    const how = await leadership.done;
-    // A shutdown names all unfinished work by itself.
-    if (how === 'closed' && !work.stopping.aborted) warnOfUnfinished([...this.running], drainMs);
-    // The wait is limited, so that a handler that does not stop cannot prevent the report of the end.
-    await settledWithin(clock, drainMs, elected);
-    await (deposed ?? this.tell('deposed', how));
+    await Promise.all([this.deposeAtEnd(leadership), this.tell('elected', leadership, leadership)]);
   }
 
   /** The next leader must not start while this one is still stopping. A client of another SDK copy cannot wait for that. */
-  private beforeHandover(leadership: Leadership, stop: () => Promise<void>): void {
-    if (!(leadership instanceof LiveLeadership)) return;
-    const stopped = new Promise((resolve) => leadership.finishWith(() => stop().then(resolve)));
-    void this.surroundings.work.track(Promise.race([stopped, leadership.done]));
+  private deposeAtEnd(leadership: Leadership): Promise<void> {
+    const { work, drain } = this.surroundings;
+    const { promise: deposed, resolve } = Promise.withResolvers<void>();
+    const depose = async (how: string): Promise<void> => {
+      // The leadership can end inside any check of the application, or while the process exits.
+      await Promise.resolve();
+      resolve(await this.tell('deposed', leadership, how));
+    };
+    if (leadership instanceof LiveLeadership) {
+      leadership.finishWith(depose);
+      void work.track(Promise.race([deposed, leadership.done]));
+    } else void leadership.done.then(depose);
+    void leadership.done.then((how) => {
+      // A shutdown names all unfinished work by itself.
+      if (how === 'closed' && !work.stopping.aborted) warnOfUnfinished([...this.running], drain.ms);
+    });
+    return deposed;
   }
 
   /**
    * Calls all methods for an event. Never rejects: the error of a method is logged, and affects no other
    * method.
    */
-  private async tell(event: RoleEvent, news: Leadership | string): Promise<void> {
+  private async tell(event: RoleEvent, leadership: Leadership, news: Leadership | string): Promise<void> {
     await Promise.all(
-      this.methods[event].map((method) => {
-        const call = (): Promise<void> => this.call(method, event, news);
-        return typeof news === 'object' ? performAsLeader(news, call) : call();
-      }),
+      this.methods[event].map((method) => performAsLeader(leadership, () => this.call(method, event, news))),
     );
   }
 

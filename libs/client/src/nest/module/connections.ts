@@ -1,3 +1,4 @@
+import { stepsOf } from '../../base/application-phase.js';
 import { InvalidArgumentError } from '../../base/errors.js';
 import { type ConclaveClient } from '../../client.js';
 import { LiveValues } from '../config-service/live-values.js';
@@ -106,7 +107,9 @@ export class Connections {
   /** Closes the clients if Nest cannot create the application, because it calls no hook then. */
   async abandon(): Promise<void> {
     if (this.lifecycle.isCreated) return;
-    await Promise.allSettled(this.all().map(({ client }) => client.close({ drain: 0 })));
+    await Promise.allSettled(
+      this.all().map(({ client }) => stepsOf(client)?.closeWithin(0, false) ?? client.close()),
+    );
   }
 
   private get(name: string): NamedConnection {

@@ -24,7 +24,10 @@ export interface ConclaveModuleOptions extends Omit<ClientOptions, 'config'>, Pa
    */
   readonly background?: boolean;
   readonly shutdown?: {
-    /** How long lock holders and leaders may work at shutdown. With 3 s added, it must be less than the TTL. Default: 8 s. */
+    /**
+     * How long lock holders and leaders may work at shutdown, before the next holder begins. With 3 s added, it must be less
+     * than the TTL. Default: the shutdown waits for 8 s, and work that takes longer keeps its lock or leadership.
+     */
     readonly drain?: Duration;
   };
   /** Options for every election that decorators and guards of this connection name. */

@@ -244,15 +244,19 @@ describe('@CronOnce with waitForCompletion', () => {
     expect(outcomes(a)).toEqual({ busy: 1, ran: 2 });
   });
 
-  it('leaves the marker to its TTL when a run outlasts the shutdown', async () => {
-    const { a, b } = await longRun();
+  it('keeps the marker of a run that outlasts the shutdown, until the run ends', async () => {
+    const { a, b, end } = await longRun();
     await world.close(a);
     await fireAt(b, '03:05:00.000');
     expect(outcomes(b)).toEqual({ busy: 1 });
     expect(world.logs.has('the marker expires within 60 s')).toBe(true);
     await world.clock.advance(61_000);
     await fireAt(b, '03:10:00.000');
-    expect(outcomes(b)).toEqual({ busy: 1, ran: 1 });
+    expect(outcomes(b)).toEqual({ busy: 2 });
+    end();
+    await world.clock.settle();
+    await fireAt(b, '03:15:00.000');
+    expect(outcomes(b)).toEqual({ busy: 2, ran: 1 });
   });
 
   it('runs a due time that it claimed as the shutdown began, and removes the marker', async () => {

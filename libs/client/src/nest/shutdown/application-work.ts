@@ -74,6 +74,6 @@ export class ApplicationWork {
 export function warnOfUnfinished(names: readonly string[], drainMs: number): void {
   if (names.length === 0) return;
   logger.warn(
-    `${[...new Set(names)].join(', ')} did not finish within the drain of ${drainMs} ms; its lock or leadership passes on, and no instance repeats the work; end it when its signal aborts, or increase shutdown.drain`,
+    `${[...new Set(names)].join(', ')} did not finish within the drain of ${drainMs} ms; no instance repeats the work if it is cut off; end it when its signal aborts, or increase shutdown.drain`,
   );
 }

@@ -7,7 +7,7 @@ import { type Connections } from '../module/connections.js';
 import { clockOf } from '../module/started-client.js';
 import { ScheduledJobs } from '../schedules/scheduled-jobs.js';
 import { ApplicationWork, warnOfUnfinished } from './application-work.js';
-import { closeMs, drainMsOf, resignMs } from './shutdown-times.js';
+import { closeMs, drainMsOf, limitsKeysAtClose, resignMs } from './shutdown-times.js';
 
 /** After the drain, an acquisition still gets at least this time, which is enough for a free lock. */
 const lateWaitMs = 1_000;
@@ -71,7 +71,7 @@ export class Application {
     await nextTurn();
   }
 
-  /** Last step: leaders resign, and the clients release what is left. */
+  /** Last step: leaders resign, and the clients release what no running work needs. */
   end(): Promise<void> {
     this.ending ??= this.giveBack();
     return this.ending;
@@ -162,7 +162,11 @@ export class Application {
     values.close();
     // A start that has failed must count against its release, so it announces no stop.
     const crashed = lifecycle.application.current !== 'stopping';
-    await Promise.all(this.connections.all().map(({ client }) => client.close({ drain: closeMs, crashed })));
+    const closes = this.connections.all().map(({ client, options }) => {
+      if (limitsKeysAtClose(options)) return client.close({ drain: closeMs, crashed });
+      return stepsOf(client)?.closeWithin(closeMs, crashed) ?? client.close({ crashed });
+    });
+    await Promise.all(closes);
     lifecycle.application.stop();
     lifecycle.close();
   }

@@ -212,6 +212,32 @@ describe('the end of an application', () => {
     expect(work[0]?.error).toMatchObject({ code: 'lock-lost' });
   });
 
+  it('keeps the lock and the leadership of work that outlasts the default drain', async () => {
+    isStubborn = true;
+    const application = await serve();
+    const worker = application.get(Worker);
+    outcomeOf(worker.bill());
+    outcomeOf(worker.lead());
+    await world.clock.settle();
+    const closing = outcomeOf(application.close());
+    await world.clock.advance(11_000);
+    expect(closing.settled).toBe(true);
+    expect(told).toContain('deposed: closed');
+    await world.clock.advance(60_000);
+    expect(world.store.keys()).toEqual([worker.leadership?.key, worker.handle?.key]);
+    expect(world.warnings.map(({ code }) => code)).toEqual(['release-delayed', 'release-delayed']);
+  });
+
+  it('hands over an idle leadership after the drain, while the server is still closing', async () => {
+    const application = await serve();
+    const { promise: serverClosed, resolve: closeServer } = Promise.withResolvers<void>();
+    vi.spyOn(application.getHttpAdapter(), 'close').mockReturnValueOnce(serverClosed.then(() => undefined));
+    void application.close();
+    await world.clock.advance(8_000);
+    expect([world.store.keys(), world.warnings]).toEqual([[], []]);
+    closeServer();
+  });
+
   it('is bounded when the store does not answer', async () => {
     const application = await serve();
     await world.clock.settle();

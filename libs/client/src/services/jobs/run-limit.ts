@@ -4,7 +4,7 @@ import { type Clock } from '../../base/runtime.js';
 import { defaultAbortGraceMs } from '../../concurrency/locks/hold-limit.js';
 import { type JobRun } from './job-runner.js';
 
-type Work = (run: JobRun) => Promise<unknown>;
+export type Work = (run: JobRun) => Promise<unknown>;
 
 /**
  * Makes a run fail at its `maxHold`, so that the next one can start. It ends like any failed run, so its claim stays,

@@ -1,13 +1,17 @@
+import { AsyncLocalStorage } from 'node:async_hooks';
+import { inThisContext } from '../../base/async-context.js';
 import { type Duration, durationMs } from '../../base/duration.js';
 import { ClosedError, InvalidArgumentError } from '../../base/errors.js';
 import { heldUntil } from '../../base/process-hold.js';
 import { type Timer } from '../../base/runtime.js';
+import { AwaitedWork } from '../../concurrency/claims/awaited-work.js';
 import { type MigrationOptions } from '../../concurrency/claims/scopes.js';
 import { leaseTimes } from '../../lease/leases.js';
 import { type ServiceContext } from '../context.js';
 import { type JobLog } from './job-context.js';
 import { type JobLedger, type LedgerOptions, type Occasion } from './job-ledger.js';
 import { type JobRun, JobRunner, type RunnerParts } from './job-runner.js';
+import { type Work } from './run-limit.js';
 import { type CronSchedule, type ScheduleSource } from './schedule-source.js';
 import { type CronParser } from './timetable.js';
 
@@ -31,7 +35,7 @@ export interface JobOptions<C = unknown> extends MigrationOptions {
 
 /** A job of `client.schedules.job`. It keeps the process running until it is stopped. */
 export interface ScheduledJob {
-  /** Begins no more runs, aborts the signals of those in progress, and waits for them. */
+  /** Begins no more runs, aborts the signals of those in progress, and waits for them, except for the caller's own. */
   stop(): Promise<void>;
 }
 
@@ -52,16 +56,25 @@ export interface TimedJobParts extends Pick<RunnerParts, 'name' | 'markers'>, Re
   readonly context: ServiceContext;
   readonly source: ScheduleSource;
   readonly work: (run: JobRun) => unknown;
+  /** Applies `maxHold` to a run. */
+  readonly limited: (work: Work) => Work;
   readonly open: (options: LedgerOptions) => JobLedger;
 }
 
 /** Timers follow the monotonic clock, so they notice neither a jump of the wall clock nor a machine's sleep. */
 const timerMaxMs = 10_000;
 
+/** The run that the async call chain comes from. */
+const currentRun = new AsyncLocalStorage<object>();
+
 /** A job with its own timer, for applications without a scheduler. */
 export class TimedJob implements ScheduledJob {
   private readonly stopping = new AbortController();
-  private readonly running = new Set<Promise<unknown>>();
+  private readonly running = new AwaitedWork();
+  /** Calls the function for a run, in the async context that has created the job. */
+  private readonly call = inThisContext((token: object, run: JobRun) =>
+    currentRun.run(token, () => this.parts.work(run)),
+  );
   private readonly ledger: JobLedger;
   private readonly runner: JobRunner;
   private readonly release: (() => void) | undefined;
@@ -104,18 +117,32 @@ export class TimedJob implements ScheduledJob {
     if (this.parts.source.config === undefined) this.wait();
   }
 
-  async stop(): Promise<void> {
+  stop(): Promise<void> {
+    return this.stopAndWait(this.callersRuns());
+  }
+
+  drain(): Promise<void> {
+    return this.stopAndWait([]);
+  }
+
+  isCalledFromWork(): boolean {
+    return this.callersRuns().length > 0;
+  }
+
+  private callersRuns(): readonly object[] {
+    const token = currentRun.getStore();
+    return token !== undefined && this.running.has(token) ? [token] : [];
+  }
+
+  private async stopAndWait(callersRuns: readonly object[]): Promise<void> {
+    const { host, open } = this.parts.context;
     if (!this.stopping.signal.aborted) this.release?.();
     this.stopping.abort(new ClosedError(`the job '${this.parts.name}' is stopping`));
     this.timer?.cancel();
     this.ledger.stop();
     // The claims and records of runs are background work, so the process could end before `stop` resolves.
-    await heldUntil(this.parts.context.host, () => Promise.all(this.running));
-    this.parts.context.open.delete(this);
-  }
-
-  drain(): Promise<void> {
-    return this.stop();
+    void heldUntil(host, () => this.running.idle()).then(() => open.delete(this));
+    await this.running.othersEnded(callersRuns);
   }
 
   private readonly log: JobLog = (_, message, error) => {
@@ -144,12 +171,15 @@ export class TimedJob implements ScheduledJob {
   }
 
   private run(occasion: Occasion): void {
-    const { name, work } = this.parts;
+    const { name, limited } = this.parts;
     if (!this.mayClaim) return;
-    const running: Promise<unknown> = this.runner
-      .run(occasion, async (run) => work(run))
+    const token = this.running.begin({});
+    void this.runner
+      .run(
+        occasion,
+        limited(async (run) => this.call(token, run)),
+      )
       .catch((error: unknown) => this.log('error', `the job '${name}' has failed`, error))
-      .finally(() => this.running.delete(running));
-    this.running.add(running);
+      .finally(() => this.running.end(token));
   }
 }

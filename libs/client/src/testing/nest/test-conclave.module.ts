@@ -6,6 +6,7 @@ import { Connections } from '../../nest/module/connections.js';
 import { registrationProvider, type Replacement, standIn } from '../../nest/module/registrations.js';
 import { defaultConnection } from '../../nest/module/tokens.js';
 import { applicationOf } from '../../nest/shutdown/application.js';
+import { closesWithDrain } from '../../nest/shutdown/shutdown-times.js';
 import { type FakeConclave, fakeConclave } from '../fake-conclave.js';
 import { warnOfStartupVariables } from './startup-variables.js';
 import { attachCronRunner, publisherOf, TestConclave } from './test-conclave.js';
@@ -83,6 +84,7 @@ export class TestConclaveModule {
         env,
         scope,
         [addedNamespaces]: Object.keys(config),
+        [closesWithDrain]: true,
         cache: false,
       };
     };

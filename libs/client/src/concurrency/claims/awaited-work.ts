@@ -4,26 +4,29 @@ interface Wait {
   readonly resolve: () => void;
 }
 
-/** The unsettled work of a leader, which its resignation waits for. Each item is an opaque token. */
-export class LeaderWork {
-  private readonly items = new Set<object>();
+/** Unsettled work that a resignation, a job's stop or `close()` waits for. Each item is an opaque token. */
+export class AwaitedWork<T extends object = object> {
+  private readonly items = new Set<T>();
   private waits: Wait[] = [];
 
   get isIdle(): boolean {
     return this.items.size === 0;
   }
 
-  has(item: object): boolean {
+  [Symbol.iterator](): Iterator<T> {
+    return this.items.values();
+  }
+
+  has(item: T): boolean {
     return this.items.has(item);
   }
 
-  begin(): object {
-    const item = {};
+  begin(item: T): T {
     this.items.add(item);
     return item;
   }
 
-  end(item: object): void {
+  end(item: T): void {
     this.items.delete(item);
     this.wake();
   }
@@ -33,7 +36,7 @@ export class LeaderWork {
   }
 
   /** Resolves when all items but the callers have ended. Callers do not wait for each other, which would deadlock. */
-  othersEnded(callers: readonly object[]): Promise<void> {
+  othersEnded(callers: readonly T[]): Promise<void> {
     return new Promise((resolve) => {
       this.waits.push({ callers, resolve });
       this.wake();
