@@ -94,7 +94,7 @@ async function expectSameValues(app: AdoptedApp, words: readonly string[]): Prom
     /^conclave: warning: a keep-alive .* late .*$/gm,
     '',
   );
-  expect(output).not.toMatch(/conclave: warning|type-unknown|cache/);
+  expect(output).not.toMatch(/conclave: warning|cache/);
 }
 
 describe.for(nodes)('the packed SDK on %s', (node) => {

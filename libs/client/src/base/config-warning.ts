@@ -18,8 +18,6 @@ export type ConfigWarningCode =
   | 'release-missing'
   /** Plain keys cannot be read, so their values are missing or out of date. */
   | 'keys-unreadable'
-  /** A property that is declared as a boolean or number holds text that does not convert. */
-  | 'text-not-converted'
   /** A stored document violates the current format rules, and was corrected on read. */
   | 'document-corrected'
   /** The status of this instance could not be reported to the store. */

@@ -2,7 +2,7 @@ import { type ConnectionUrl, likelySecrets } from '@conclave/config-model';
 import { resolve } from 'node:path';
 import { ConfigInvalidError, InvalidArgumentError } from '../base/errors.js';
 import { type ConclaveClient, createClient } from '../client.js';
-import { type ConfigClassRef } from '../config/model/config-class.js';
+import { type ConfigClassRef, DeclarationError } from '../config/model/config-class.js';
 import { internal, type InternalConfigOptions } from '../config/model/config-options.js';
 import { KnownSecrets } from '../config/model/known-secrets.js';
 import { redactMessages } from '../config/model/redaction.js';
@@ -140,6 +140,7 @@ async function* checkClasses(
 
 function violationsIn(error: unknown): readonly string[] {
   if (error instanceof ConfigInvalidError) return error.violations;
+  if (error instanceof DeclarationError) return error.problems;
   throw error;
 }
 

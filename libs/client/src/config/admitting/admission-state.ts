@@ -9,8 +9,6 @@ export interface RegisteredClass {
   readonly name: string;
   /** The view that its value comes from. */
   readonly view: DocumentView;
-  /** Names a problem of its value that rejects nothing. */
-  readonly notice: string | undefined;
   /** Changes nothing. @param isFirst true for a view that would also replace the startup values. */
   evaluate(view: DocumentView, isFirst?: boolean): ConfigValidation<object>;
 }

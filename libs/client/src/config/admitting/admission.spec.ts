@@ -5,7 +5,6 @@ import { type ConclaveClient } from '../../client.js';
 import { configClass } from '../model/config-class.js';
 import { type ConfigValidator } from '../model/config-validator.js';
 import { FakeCenter } from '../testing/fake-center.js';
-import { noteUnconverted } from '../values/unconverted-text.js';
 
 function classOf(name: string, path: string, isValid: (value: unknown) => boolean = () => true) {
   return configClass<{ it: unknown }>({
@@ -286,67 +285,5 @@ describe('several namespaces', () => {
       price,
       state,
     ]);
-  });
-});
-
-describe('text that does not convert', () => {
-  const Typed = configClass<{ price: unknown; currency: unknown }>({
-    name: 'Typed',
-    namespace: 'billing',
-    validate: ({ price, currency }) => {
-      const value = { price, currency };
-      if (typeof price === 'string')
-        noteUnconverted(value, [{ path: 'price', text: price, message: 'price: must be a number' }]);
-      return { value };
-    },
-  });
-
-  async function publish(center: FakeCenter, content: string): Promise<void> {
-    center.publish({ billing: { content } });
-    await center.clock.advance(2_000);
-  }
-
-  it('stops no start and blocks no unrelated release, but is reported', async () => {
-    const center = new FakeCenter();
-    await publish(center, 'price: ten');
-    await center.client().config.ref(Typed);
-    await center.clock.advance(2_000);
-    const ref = await center.client({ report: true }).config.ref(Typed);
-    expect(center.warnings.at(-1)).toMatchObject({ code: 'text-not-converted', namespace: 'billing' });
-    await publish(center, 'price: ten\ncurrency: USD');
-    expect(ref.value).toEqual({ price: 'ten', currency: 'USD' });
-    expect(await reported(center)).toMatchObject({
-      state: 'applied',
-      error: expect.stringContaining("'price'"),
-    });
-    await publish(center, 'price: eleven');
-    expect(await reported(center)).toMatchObject({
-      state: 'rejected',
-      error: 'Typed: price: must be a number',
-    });
-    await publish(center, 'price: 11');
-    expect((await reported(center))?.error).toBeUndefined();
-  });
-
-  it.each([
-    ['require-live', false],
-    ['allow-cached', true],
-  ] as const)(
-    'does not replace the newest release with %s, in a process that serves it: %s',
-    async (mode, isServed) => {
-      const center = await rejectedAfterCache();
-      await publish(center, 'price: ten');
-      const { config } = center.client({ start: { mode } });
-      if (isServed) await config.ref(Currency).then(() => center.clock.advance(1_000));
-      expect((await config.ref(Typed)).value.price).toBe('ten');
-    },
-  );
-
-  it('makes a start prefer a cached release without it', async () => {
-    const center = await rejectedAfterCache();
-    await publish(center, 'price: ten');
-    const client = center.client();
-    expect((await client.config.ref(Typed)).value.price).toBe(10);
-    expect(await stateOf(client)).toBe('rejected 1');
   });
 });

@@ -134,7 +134,12 @@ function withValidation<C extends object>(
       `the config class ${name}: pass a validate function, or a schema that implements Standard Schema, such as one of Zod 3.24 or later`,
     );
   const bySchema = (values: ConfigTree): ConfigValidation<C> => {
-    const result = applySchema(schema, values, { name, pathOf: (property) => properties?.[property]?.path });
+    const result = applySchema(schema, values, {
+      name,
+      properties: Object.keys(properties ?? {}),
+      mayConsume: true,
+      pathOf: (property) => properties?.[property]?.path,
+    });
     if ('violations' in result) return result;
     if (typeof result.value !== 'object' || result.value === null)
       return { violations: [`the schema of ${name} must return an object`] };
@@ -164,7 +169,18 @@ export function isConfigClass(value: unknown): value is ConfigClassRef<object> {
   return typeof value === 'function' && definition in value;
 }
 
-/** @throws InvalidArgumentError when the class is not a config class. */
+/** Some declarations of a config class cannot take effect, whichever values it gets. */
+export class DeclarationError extends InvalidArgumentError {
+  /** @param problems one sentence each, which names the property and the remedy. */
+  constructor(
+    className: string,
+    readonly problems: readonly string[],
+  ) {
+    super(`the config class ${className} cannot be loaded: ${problems.join('. ')}`);
+  }
+}
+
+/** @throws InvalidArgumentError when the class is not a config class, or has a declaration that cannot take effect. */
 export function definitionOf<C extends object>(ref: ConfigClassRef<C>): ConfigClassDefinition<C> {
   const found = (ref as unknown as Record<symbol, ConfigClassDefinition<C> | undefined>)[definition];
   if (found === undefined) {

@@ -21,6 +21,10 @@ export interface StandardSchema {
 export interface SchemaUse {
   /** The name of the config class. */
   readonly name: string;
+  /** The declared properties. The output must have each one that has a value. */
+  readonly properties: readonly string[];
+  /** The output is the whole value, so a transform may use up a property instead of returning it. */
+  readonly mayConsume?: boolean;
   readonly pathOf: (property: string) => string | undefined;
   readonly redact?: (message: string, property: string) => string;
 }
@@ -36,8 +40,36 @@ export function applySchema(
     result.catch(() => undefined);
     return { violations: [`the schema of ${use.name} is asynchronous; use a synchronous one`] };
   }
-  if (result.issues === undefined) return { value: result.value };
-  return { violations: result.issues.map((issue) => sentence(issue, use)) };
+  if (result.issues !== undefined) return { violations: result.issues.map((issue) => sentence(issue, use)) };
+  const omitted = omittedProperties(use.properties, values, result.value);
+  const read = use.mayConsume === true && omitted.length > 0 ? propertiesReadBy(schema, values) : new Set();
+  const violations = omitted
+    .filter((property) => !read.has(property))
+    .map((property) => `${use.pathOf(property) ?? property}: ${omissionMessage(use.name, property)}`);
+  return violations.length === 0 ? { value: result.value } : { violations };
+}
+
+function propertiesReadBy(schema: StandardSchema, values: object): ReadonlySet<PropertyKey> {
+  const read = new Set<PropertyKey>();
+  const get = (target: object, property: PropertyKey): unknown => {
+    read.add(property);
+    return Reflect.get(target, property);
+  };
+  void schema['~standard'].validate(new Proxy(values, { get }));
+  return read;
+}
+
+/** The properties that have a value in the input of a schema, and are missing from its output. */
+export function omittedProperties(
+  properties: readonly string[],
+  input: object,
+  output: unknown,
+): readonly string[] {
+  return properties.filter((name) => Reflect.get(input, name) !== undefined && !(name in Object(output)));
+}
+
+export function omissionMessage(className: string, property: string): string {
+  return `${className}.${property} has a value, but the schema's output lacks it; add it to the schema, or remove the property`;
 }
 
 function sentence({ message, path = [] }: Issue, { pathOf, redact }: SchemaUse): string {

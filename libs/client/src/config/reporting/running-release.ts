@@ -157,7 +157,7 @@ function problemOf({ failure, live, keptNotice }: TrackedNamespace): string | un
 }
 
 function problemsOf(
-  { classes, watch, source }: RequestedNamespace,
+  { watch, source }: RequestedNamespace,
   bases: KeptRelease['extends'],
 ): Pick<AppliedRelease, 'error'> {
   const incomplete = [...(bases ?? [])].flatMap(([name, { release, error }]) =>
@@ -166,7 +166,7 @@ function problemsOf(
       : [`values inherited from ${name} are ${release === 0n ? 'missing' : 'out of date'}, because ${error}`],
   );
   const kept = source === 'server' && watch.keptNotice !== undefined ? [watch.keptNotice] : [];
-  const problems = [...kept, ...incomplete, ...classes().flatMap(({ notice }) => notice ?? [])];
+  const problems = [...kept, ...incomplete];
   return problems.length === 0 ? {} : { error: shortened(problems.join('; ')) };
 }
 

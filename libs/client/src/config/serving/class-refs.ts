@@ -136,8 +136,6 @@ export class ClassRefs {
       start.value,
       start.view,
     );
-    if (ref.notice !== undefined)
-      this.context.warn({ code: 'text-not-converted', namespace: start.view.namespace, message: ref.notice });
     const refs = this.adopting.get(name) ?? new Set<AnyRef>();
     this.adopting.set(name, refs.add(ref as unknown as AnyRef));
     return ref;
@@ -201,12 +199,7 @@ export class ClassRefs {
     const { name } = namespace;
     const shared = this.isServing ? undefined : sharedFallback(definition, reader, namespace);
     if (shared !== undefined) admission.returnToCache(name, shared, true);
-    const { value, view, reason } = startValue(
-      definition,
-      reader,
-      namespace,
-      this.isServing && !isFirstReader,
-    );
+    const { value, view, reason } = startValue(definition, reader, namespace);
     // A fallback would leave the rejected values in the variables, which ConfigService reads too.
     if (reason !== undefined && !this.isServing && wrapperCanReturn(reader, namespace)) {
       admission.noteStart(name, definition, reason);

@@ -31,7 +31,6 @@ import {
   variableSecrets,
 } from '../model/variable-secrets.js';
 import { recordConversion } from '../values/converted-values.js';
-import { noteUnconverted, unconvertedIn } from '../values/unconverted-text.js';
 import { type Fingerprint, fingerprintOf } from '../values/fingerprint.js';
 import { writableCopy } from '../values/writable-copy.js';
 
@@ -63,16 +62,10 @@ export function evaluateClass<C extends object>(
 ): ConfigValidation<C> {
   const judged = evaluateWith(definition, view, surroundings);
   const environment = withoutEmpty(definition, surroundings.environment);
-  if (acceptsEmptyText(judged)) return judged;
+  if (!('violations' in judged)) return judged;
   const without = environment && evaluateWith(definition, view, { ...surroundings, environment });
   if (without !== undefined && !('violations' in without)) return without;
-  if (!('violations' in judged)) return judged;
   return { violations: withoutSecrets(judged.violations, definition, view, surroundings) };
-}
-
-/** False for violations, and for a number that holds an empty text. */
-function acceptsEmptyText(result: ConfigValidation<object>): boolean {
-  return !('violations' in result) && unconvertedIn(result.value).every(({ text }) => text !== '');
 }
 
 /** A decrypted variable reaches a class through its option `env`, or through the application's own configuration. */
@@ -137,7 +130,6 @@ export function evaluateEffective<C extends object>(
     return {
       violations: result.violations.map((text) => `${text} (with the startup values of restart-only keys)`),
     };
-  noteUnconverted(result.value, [...unconvertedIn(released.value), ...unconvertedIn(result.value)]);
   return result;
 }
 
@@ -149,7 +141,7 @@ export function environmentPaths<C extends object>(
 ): readonly string[] {
   const without = withoutEmpty(definition, surroundings.environment);
   const isEmptyTaken =
-    without === undefined || acceptsEmptyText(evaluateWith(definition, view, surroundings));
+    without === undefined || !('violations' in evaluateWith(definition, view, surroundings));
   const environment = isEmptyTaken ? surroundings.environment : without;
   return [...environmentValues(view, [definition], environment).keys()];
 }
@@ -200,11 +192,12 @@ function evaluateWith<C extends object>(
   if (violations.length > 0) return { violations };
   try {
     const pathOf = (property: string): string => definition.properties?.[property]?.path ?? property;
-    // A decorated class needs these to treat an empty text as unset.
+    // A decorated class needs these to treat an empty text as unset, and to find nested keys.
     const propertySources = {
       isVariable: (property: string) =>
         environmentValues(view, [definition], surroundings.environment).has(pathOf(property)),
       own: (property: string) => ownValue(pathOf(property), sources),
+      stored: (property: string) => documentValue(sources.document, pathOf(property)),
     };
     const validate: (values: ConfigTree, sources: object) => ConfigValidation<C> = definition.validate;
     const result = withoutExit(() => validate.call(definition, values, propertySources));

@@ -15,7 +15,6 @@ import { type ConfigFreshness, type DocumentView } from '../model/document-view.
 import { type KnownSecrets } from '../model/known-secrets.js';
 import { fingerprintOfPart, keysThatDiffer, valuesDiffer } from '../values/converted-values.js';
 import { isSameFingerprint } from '../values/fingerprint.js';
-import { newlyUnconverted, unconvertedNotice } from '../values/unconverted-text.js';
 import { observedCopy } from '../values/observed-copy.js';
 import { unobserved } from '../../base/snapshot-of.js';
 import { type ClassInputs } from './shared-value.js';
@@ -141,11 +140,6 @@ export class LiveConfigRef<C extends object> implements ConfigRef<C>, Registered
     return this.definition.name;
   }
 
-  /** Names text in the current value that should be a boolean or a number. */
-  get notice(): string | undefined {
-    return unconvertedNotice(this.name, this.current);
-  }
-
   /** The value that a view would give it; undefined for an invalid one. */
   valueWith(view: DocumentView): Readonly<C> | undefined {
     const result = this.evaluate(view);
@@ -183,10 +177,7 @@ export class LiveConfigRef<C extends object> implements ConfigRef<C>, Registered
     const effective = this.source.effective(view, isFirst);
     const result = evaluateEffective(this.definition, view, effective, this.surroundings);
     if ('violations' in result) return result;
-    const violations = [
-      ...newlyUnconverted(result.value, this.current),
-      ...[...this.rules].flatMap((rule) => rule(result.value) ?? []),
-    ];
+    const violations = [...this.rules].flatMap((rule) => rule(result.value) ?? []);
     return violations.length === 0 ? result : { violations };
   }
 }

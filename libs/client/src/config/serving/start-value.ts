@@ -6,7 +6,6 @@ import { type ConfigReader } from '../admitting/config-reader.js';
 import { wrapperCanReturn } from '../admitting/wrapper-check.js';
 import { type DocumentView } from '../model/document-view.js';
 import { type TrackedNamespace } from '../receiving/tracked-namespace.js';
-import { newlyUnconverted, unconvertedIn } from '../values/unconverted-text.js';
 import { inputsOf, isSameInput } from '../receiving/effective-document.js';
 import { type RequestedNamespace } from '../admitting/admission-state.js';
 
@@ -21,14 +20,12 @@ interface StartValue<C> {
  * The first value of a config class. It prefers the view that the other readers have, then the newest one, the one that the
  * process's variables came from, and the cached one.
  *
- * @param isServed true when a serving application already has this namespace.
  * @throws ConfigInvalidError, ConfigUnavailableError.
  */
 export function startValue<C extends object>(
   definition: ConfigClassDefinition<C>,
   reader: ConfigReader,
   namespace: RequestedNamespace,
-  isServed: boolean,
 ): StartValue<C> {
   const { name, accepted, rejection, decided } = namespace;
   // A rejected view can be older than the newest release, or than the last edit of the override file.
@@ -54,13 +51,7 @@ export function startValue<C extends object>(
     keepsLast
       ? (kept ?? startWith(reader.startupView(name)) ?? startWith(reader.cachedView(name)))
       : undefined;
-  if (!('violations' in result)) {
-    // Text that does not convert stops no start. It only makes an earlier view without that text the better choice.
-    const mayReturn = !isServed && reader.settings.mode !== 'require-live';
-    const earlier = mayReturn && unconvertedIn(result.value).length > 0 ? fallback() : kept;
-    const reason = earlier && newlyUnconverted(result.value, earlier.value).join('; ');
-    return earlier && reason ? { ...earlier, reason } : (kept ?? { value: result.value, view });
-  }
+  if (!('violations' in result)) return kept ?? { value: result.value, view };
   const reason = result.violations.join('; ');
   const instead = fallback();
   if (instead !== undefined) return { ...instead, reason };

@@ -2,11 +2,12 @@ import { type ConfigValue, type DeclaredKey, type DeclaredType, pathSegment } fr
 import { type ConfigPropertyOptions } from '../../config/model/config-class.js';
 import { typeOfValue } from '../../config/serving/declarations.js';
 import { objectsIn } from '../../config/values/objects-in.js';
-import { validatedProperties } from './class-validation.js';
-import { defaultsOf, isInstanceOfClass, isOwnClass, scalarTypes } from './declared-types.js';
+import { defaultsOf, isInstanceOfClass } from './declared-types.js';
 import { firstInstanceIn, textsIn } from './secret-owners.js';
 import { secretsOf } from './secrets.js';
-import { nestedClassOf, typedClassOf } from './nested-classes.js';
+import { nestedClassOf, propertiesOf } from './nested-classes.js';
+import { keysOf } from './property-options.js';
+import { propertyType } from './property-type.js';
 
 type Type = new () => object;
 type Members = Readonly<Record<string, unknown>>;
@@ -45,20 +46,18 @@ function propertyKeys(scope: Scope, name: string, options: ConfigPropertyOptions
   const { path = name, default: initial, parse } = options;
   const owner = scope.owners.at(-1)!;
   const designed: unknown = Reflect.getMetadata('design:type', owner.prototype as object, name);
-  const type = parse === undefined ? (typeNames.get(designed) ?? typeOfValue(initial)) : undefined;
+  const isUnion = scope.isDecorated && propertyType(owner, name)?.source === 'union';
+  const type =
+    parse === undefined && !isUnion ? (typeNames.get(designed) ?? typeOfValue(initial)) : undefined;
   if (secretsOf(owner.prototype as object).has(name)) return [{ path, type, secret: true }];
   if (parse !== undefined) return [{ path }];
   const whole: DeclaredKey = hasSecretOwner(initial)
     ? { path, type }
     : { path, type, default: initial as ConfigValue };
-  const nested =
-    (scope.isDecorated ? nestedClassOf(owner, name) : undefined) ??
-    (isOwnClass(designed) ? designed : (firstInstanceIn(initial)?.constructor as Type | undefined)) ??
-    (scope.isDecorated || scalarTypes.has(designed) ? undefined : typedClassOf(owner, name));
+  const nested = nestedClassOf(owner, name) ?? (firstInstanceIn(initial)?.constructor as Type | undefined);
   if (nested === undefined) return [whole];
   if (scope.owners.includes(nested)) return [{ path }];
-  const isCollection =
-    type === 'array' || [Map, Set].some((each) => designed === each || initial instanceof each);
+  const isCollection = [Array, Map, Set].some((each) => designed === each || initial instanceof each);
   const inner = { ...scope, owners: [...scope.owners, nested] };
   const members = isCollection ? memberKeys(inner, `${path}.*`, undefined) : memberKeys(inner, path, initial);
   if (scope.isDecorated && !isCollection && members.length > 0) return members;
@@ -79,12 +78,12 @@ function memberKeys(scope: Scope, path: string, given: unknown): readonly Declar
     ...defaultsOf(type.prototype as object),
     ...(typeof given === 'object' ? given : {}),
   };
-  const names = new Set([
-    ...(scope.isDecorated ? validatedProperties(type) : []),
-    ...secretsOf(type.prototype as object),
-    ...Object.keys(initial),
-  ]);
-  return [...names].flatMap((name) =>
-    propertyKeys(scope, name, { path: `${path}.${pathSegment(name)}`, default: initial[name] }),
-  );
+  const keys = keysOf(type.prototype as object);
+  return [...new Set([...propertiesOf(type), ...Object.keys(initial)])].flatMap((name) => {
+    const key = keys.get(name);
+    return propertyKeys(scope, name, {
+      path: `${path}.${key?.path ?? pathSegment(name)}`,
+      default: key?.default ?? initial[name],
+    });
+  });
 }

@@ -6,13 +6,17 @@ import {
   type ConfigClassRef,
   type ConfigPropertyOptions,
   type ConfigValidation,
+  DeclarationError,
 } from '../../config/model/config-class.js';
 import { InvalidArgumentError } from '../../base/errors.js';
 import { ExitAttempt } from '../../base/exit-guard.js';
 import { messageOf } from '../../config/model/error-message.js';
 import { redactReason } from '../../config/model/redaction.js';
 import { classKeys } from './class-keys.js';
-import { validateDecorated, validatedProperties } from './class-validation.js';
+import { validateDecorated } from './class-validation.js';
+import { declarationProblems } from './declaration-problems.js';
+import { propertiesOf } from './nested-classes.js';
+import { validator } from './validation-rules.js';
 import { type PropertySources } from './empty-text.js';
 import { secretTextsIn } from './secret-owners.js';
 import { secretsOf } from './secrets.js';
@@ -29,6 +33,15 @@ export interface DecoratedClassOptions extends ConfigClassOptions {
 }
 
 const optionsKey = Symbol.for('@conclave/client/nest/config-class');
+
+/** The options of a class over those of its parent. A `namespace` replaces inherited `keys`, and the reverse. */
+export function withInheritedOptions(target: object, options: DecoratedClassOptions): DecoratedClassOptions {
+  const parent = Object.getPrototypeOf(target) as object;
+  const inherited = (Reflect.getMetadata(optionsKey, parent) ?? {}) as DecoratedClassOptions;
+  const { namespace: _namespace, keys: _keys, ...others } = inherited;
+  const own = Object.fromEntries(Object.entries(options).filter(([, value]) => value !== undefined));
+  return { ...('namespace' in own || 'keys' in own ? others : inherited), ...own };
+}
 
 export function setClassOptions(target: object, options: DecoratedClassOptions): void {
   Reflect.defineMetadata(optionsKey, options, target);
@@ -53,12 +66,11 @@ function definitionFor(configClass: ConfigClassRef<object>): ConfigClassDefiniti
   const { schema, ...where } = options;
   const keys = keysOf(prototype);
   const secrets = secretsOf(prototype);
-  const names = new Set([
-    ...keys.keys(),
-    ...secrets,
-    ...(schema === undefined ? validatedProperties(configClass) : []),
-    ...Object.keys(new configClass()),
-  ]);
+  // Both calls report their own errors: a missing package, and a constructor that throws.
+  if (schema === undefined) validator();
+  const names = new Set([...propertiesOf(configClass), ...Object.keys(new configClass())]);
+  const problems = declarationProblems(configClass, schema !== undefined);
+  if (problems.length > 0) throw new DeclarationError(configClass.name, problems);
   const properties = Object.fromEntries(
     [...names].map((name) => [name, discreet(keys.get(name) ?? {}, secrets.has(name))]),
   );
@@ -76,7 +88,7 @@ function definitionFor(configClass: ConfigClassRef<object>): ConfigClassDefiniti
       withDiscreetErrors(configClass, values, () =>
         schema === undefined
           ? validateDecorated({ configClass, paths, parsed }, values, sources)
-          : validateBySchema({ configClass, paths, parsed, schema }, values),
+          : validateBySchema({ configClass, paths, parsed, schema }, values, sources),
       ),
   };
 }

@@ -1,17 +1,15 @@
-import { booleanSpellings, type ConfigTree } from '@conclave/config-model';
+import { type ConfigTree } from '@conclave/config-model';
 import { type ConfigClassRef, type ConfigValidation } from '../../config/model/config-class.js';
 import { declareInputs } from '../../config/values/converted-values.js';
-import { noteUnconverted, type UnconvertedText } from '../../config/values/unconverted-text.js';
 import { inDeclaredShape } from './declared-shape.js';
 import { frozenAndDiscreet } from './decorated-value.js';
 import { type PropertySources, withEmptyUnset } from './empty-text.js';
-import { type Mismatch } from './instance-conversion.js';
-import { transformer } from './nested-classes.js';
-import { documentPath } from './property-path.js';
+import { withNestedKeys } from './nested-keys.js';
+import { sentenceOf } from './violations.js';
+import { unredactedSecrets } from './secret-owners.js';
 import { transformInputs } from './transform-inputs.js';
-import { warnOfInferredType, warnOfNestedKeys, warnOfPlainNested } from './type-warnings.js';
-import { attempt } from './validation-attempt.js';
-import { rulesOf } from './validation-rules.js';
+import { transformer } from './transformer-decorators.js';
+import { attempt, type Attempt } from './validation-attempt.js';
 
 /** Describes how the values of a decorated class are validated. */
 export interface DecoratedClass {
@@ -22,51 +20,30 @@ export interface DecoratedClass {
   readonly parsed: ReadonlySet<string>;
 }
 
-/** The properties that have a decorator of class-validator, inherited ones included. */
-export function validatedProperties(configClass: ConfigClassRef<object>): string[] {
-  const found = rulesOf(configClass);
-  return [...new Set(found.map((one) => one.propertyName))];
-}
-
-/**
- * Returns an instance of the class, or the violations, one sentence each. Asynchronous validators are
- * ignored.
- */
+/** Returns an instance of the class, or the violations, one sentence each. */
 export function validateDecorated(
   decorated: DecoratedClass,
   values: ConfigTree,
   sources?: PropertySources,
 ): ConfigValidation<object> {
   const { configClass, parsed, paths } = decorated;
-  const made = Object.fromEntries(Object.entries(values).filter(([name]) => parsed.has(name)));
-  const others = Object.fromEntries(Object.entries(values).filter(([name]) => !parsed.has(name)));
-  const first = attempt(configClass, inDeclaredShape(configClass, others), made);
-  const { plain, instance, violations, mismatches } = withEmptyUnset(
+  const renamed = withNestedKeys(configClass, values, sources);
+  const made = Object.fromEntries(Object.entries(renamed.values).filter(([name]) => parsed.has(name)));
+  const others = Object.fromEntries(Object.entries(renamed.values).filter(([name]) => !parsed.has(name)));
+  const attemptWith = (tree: ConfigTree): Attempt =>
+    attempt(configClass, inDeclaredShape(configClass, tree), made);
+  const { plain, instance, ...result } = withEmptyUnset(
     configClass,
-    first,
-    (tree) => attempt(configClass, tree, made),
+    attemptWith(others),
+    attemptWith,
     sources,
   );
-  if (instance === undefined)
-    return { violations: violations.map(({ path, message }) => `${documentPath(path, paths)}: ${message}`) };
-  for (const { path, type, value } of mismatches.filter(({ isInferred }) => isInferred)) {
-    const { owner, name } = path.at(-1)!;
-    warnOfInferredType(owner!, name, type, typeof value);
-  }
-  warnOfNestedKeys(instance);
-  warnOfPlainNested(instance);
+  const violations = [
+    ...renamed.violations,
+    ...(instance === undefined ? result.violations : unredactedSecrets(configClass, instance)),
+  ];
+  if (instance === undefined || violations.length > 0)
+    return { violations: violations.map((violation) => sentenceOf(violation, paths)) };
   declareInputs(instance, transformInputs(instance, plain, transformer().plainToInstance));
-  const value = frozenAndDiscreet(instance, parsed);
-  noteUnconverted(
-    value,
-    mismatches.filter(({ isInferred }) => !isInferred).map((mismatch) => unconverted(mismatch, paths)),
-  );
-  return { value };
-}
-
-/** The message omits the value, which may have been encrypted in the store. */
-function unconverted({ path, type, value }: Mismatch, paths: DecoratedClass['paths']): UnconvertedText {
-  const shown = documentPath(path, paths);
-  const expected = type === 'boolean' ? `a boolean (${booleanSpellings.join(', ')})` : `a ${type}`;
-  return { path: shown, text: String(value), message: `${shown}: must be ${expected}` };
+  return { value: frozenAndDiscreet(instance, parsed) };
 }

@@ -2,6 +2,7 @@ import { Expose, Transform, Type } from 'class-transformer';
 import {
   IsBoolean,
   IsBooleanString,
+  IsIn,
   IsInt,
   IsOptional,
   IsString,
@@ -9,27 +10,22 @@ import {
   ValidateIf,
   ValidateNested,
 } from 'class-validator';
-import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { type ConfigTree } from '@conclave/config-model';
+import { describe, expect, it } from 'vitest';
+import { type ConfigTree, type ConfigValue } from '@conclave/config-model';
 import { type ConfigClassRef, definitionOf } from '../../config/model/config-class.js';
 import { FakeCenter } from '../../config/testing/fake-center.js';
-import { unconvertedIn } from '../../config/values/unconverted-text.js';
-import { logger } from '../module/logger.js';
 import { validateDecorated } from './class-validation.js';
 import { ConfigClass, ConfigKey, Secret } from './decorators.js';
 
 interface Outcome {
   readonly value?: object;
-  readonly unconverted?: readonly string[];
   readonly violations?: readonly string[];
 }
 
 function outcomeOf(type: ConfigClassRef<object>, values: ConfigTree): Outcome {
   ConfigClass({ namespace: 'env' })(type);
   const result = definitionOf(type).validate(values);
-  if ('violations' in result) return result;
-  const unconverted = unconvertedIn(result.value).map(({ path, text }) => `${path}=${text}`);
-  return { value: { ...result.value }, ...(unconverted.length > 0 && { unconverted }) };
+  return 'violations' in result ? result : { value: { ...result.value } };
 }
 
 /** A class with the property `x`. @param designed its `design:type`; undefined as with esbuild. */
@@ -47,6 +43,9 @@ function classWith(
 }
 
 const isTrue = Transform(({ value }) => value === 'true');
+const unchanged = Transform(({ value }) => value as unknown);
+const split = Transform(({ value }) => String(value).split(','));
+const each = { each: true };
 const unlessEmpty = ValidateIf(({ x }: { x: unknown }) => x !== '');
 const unlessNumber = ValidateIf(({ x }: { x: unknown }) => typeof x !== 'number');
 
@@ -55,7 +54,7 @@ type Row = [
   designed: unknown,
   initial: unknown,
   decorators: PropertyDecorator[],
-  stored: string | number | boolean,
+  stored: ConfigValue,
   expected: unknown,
 ];
 
@@ -71,14 +70,46 @@ describe('the conversion of a property', () => {
     ['a bigint', BigInt, 1n, [], '7', 7n],
     ['a bigint that is stored as a number', BigInt, 1n, [], 7, 7n],
     ['an inferred bigint', Object, 1n, [], 7, 7n],
-    ['a bigint whose validator needs a number', BigInt, 1n, [IsInt()], 7, 7],
     ['an empty bigint', BigInt, 1n, [], '', 1n],
-    ['an inferred boolean', Object, true, [], 'false', false],
-    ['an inferred boolean', Object, true, [], 'off', 'off'],
-    ['an inferred number', undefined, 1, [], '', ''],
-    ['an inferred string', Object, 'all', [], 5, 5],
+    ['a boolean by its default', Object, true, [], 'off', false],
+    ['a boolean by its default, without metadata', undefined, true, [], 'FALSE', false],
+    ['a boolean by the default of @ConfigKey', Object, null, [ConfigKey('x', { default: true })], 0, false],
+    ['a boolean by @Type alone', undefined, undefined, [Type(() => Boolean)], 'no', false],
+    ['an empty boolean by its default', Object, true, [], '', false],
+    ['an empty number by its default', undefined, 1, [], '', 1],
+    ['a string by its default', Object, 'all', [], 5, '5'],
+    ['a union with @IsIn', Object, false, [IsIn([false, 'off'])], 'off', 'off'],
+    ['a union with @IsIn', Object, true, [IsIn([false, 'off'])], 'false', false],
+    ['a union with @ValidateIf', Object, 1, [unlessNumber, IsString()], 'auto', 'auto'],
+    ['a union with @ValidateIf', Object, 1, [unlessNumber, IsString()], '5', 5],
+    ['a union with @Transform', Object, 1, [unchanged], 'auto', 'auto'],
+    ['a union with @Transform', Object, false, [unchanged], 'off', 'off'],
+    ['a list that a @Transform splits', Array, [], [split, IsInt(each)], '1,2', [1, 2]],
+    [
+      'the items of a list by their validator',
+      Object,
+      undefined,
+      [IsBoolean(each)],
+      ['off', 1],
+      [false, true],
+    ],
+    ['the items of a list by @Type', Array, [], [Type(() => Boolean)], ['off', 'on'], [false, true]],
+    ['the items of a list by its default', Object, [80], [], ['81'], [81]],
+    ['the items of a mixed list', Object, [80, 'a'], [], ['81', 2], ['81', 2]],
+    [
+      'the members of an object by its default',
+      Object,
+      { a: true, b: 1 },
+      [],
+      { a: 'off', b: '', c: '1' },
+      { a: false, b: 1, c: '1' },
+    ],
+    ['a set by its type', Set, undefined, [IsInt(each)], ['1', 1, 2], new Set([1, 2])],
+    ['a set by its default', undefined, new Set(), [], ['a'], new Set(['a'])],
+    ['a map by its type', Map, undefined, [], { a: 1 }, new Map([['a', 1]])],
+    ['a map by its default', Object, new Map([['a', true]]), [], { b: 'off' }, new Map([['b', false]])],
+    ['a date with @Type', Date, undefined, [Type(() => Date)], '2027-01-08', new Date('2027-01-08')],
     ['a string that @ValidateIf allows to be a number', Object, undefined, [unlessNumber, IsString()], 5, 5],
-    ['a type that its validator contradicts', Boolean, undefined, [IsBooleanString()], '1', '1'],
     ['a @Transform', Boolean, false, [isTrue], 'true', true],
     ['a @Transform', Boolean, false, [isTrue], 'on', false],
     ['a @Transform to another type', String, 'a', [Transform(({ value }) => Number(value))], '5', 5],
@@ -97,17 +128,71 @@ describe('the conversion of a property', () => {
   });
 
   it.each<Row>([
-    ['a boolean', Boolean, false, [], 'maybe', 'maybe'],
-    ['a boolean that is stored as a number', Boolean, false, [], 2, 2],
-    ['a boolean with @Type', Boolean, false, [Type(() => Boolean), IsBoolean()], 'maybe', true],
-    ['a number', Number, 1, [], '5s', '5s'],
-    ['a bigint', BigInt, 1n, [], 'many', 'many'],
-    ['a bigint that is stored as a fraction', BigInt, 1n, [], 1.5, 1.5],
-    ['a number with @Type', Number, 1, [Type(() => Number)], 'many', NaN],
-    ['a number that may be empty, but not missing', Number, undefined, [unlessEmpty, IsInt()], '', ''],
-  ])('marks what does not convert, in %s', (_, designed, initial, decorators, x, expected) => {
+    ['a boolean', Boolean, false, [], 'maybe', 'x: must be a boolean (true, false, 1, 0, yes, no, on, off)'],
+    ['a boolean that is stored as a number', Boolean, false, [], 2, 'must be a boolean'],
+    [
+      'a boolean with @Type',
+      Boolean,
+      false,
+      [Type(() => Boolean), IsBoolean()],
+      'maybe',
+      'must be a boolean',
+    ],
+    ['a boolean by its default', Object, false, [], 'auto', 'like its default; declare a union with @IsIn'],
+    ['a type that its validator contradicts', Boolean, undefined, [IsBooleanString()], '0', 'boolean string'],
+    ['a number', Number, 1, [], '5s', 'x: must be a number'],
+    ['a number by its default', undefined, 1, [], '30s', 'x: must be a number'],
+    ['a number that is stored as a list', Number, 1, [], [1], 'x: must be a number'],
+    ['a number that is null', Number, 1, [], null, 'x: must be a number'],
+    ['a string that is stored as an object', String, '', [], { a: 1 }, 'x: must be a string'],
+    ['a bigint', BigInt, 1n, [], 'many', 'x: must be a bigint'],
+    ['a bigint that is stored as a fraction', BigInt, 1n, [], 1.5, 'x: must be a bigint'],
+    ['a number with @Type', Number, 1, [Type(() => Number)], 'many', 'x: must be a number'],
+    [
+      'a number that may be empty, but not missing',
+      Number,
+      undefined,
+      [unlessEmpty, IsInt()],
+      '',
+      'a number',
+    ],
+    ['a list', Array, [], [IsString(each)], 'a,b', 'x: must be a list'],
+    ['a list by its validator', undefined, undefined, [IsString(each)], 'a', 'x: must be a list'],
+    ['a list by its default', Object, [], [], '[1]', 'x: must be a list'],
+    ['a list that a @Transform leaves as text', Array, [], [unchanged], 'a,b', 'x: must be a list'],
+    ['an item', Object, [1], [], [2, 'many'], 'x[1]: must be a number'],
+    ['a set', Set, undefined, [], 'a', 'x: must be a list'],
+    ['a map', Map, undefined, [], ['a'], 'x: must be an object'],
+    ['an object', Object, {}, [], 'a', 'x: must be an object'],
+    ['a member', Object, { a: 1 }, [], { a: 'many' }, 'x.a: must be a number'],
+    ['a date without a conversion', Date, undefined, [], '2027-01-08', 'class Date'],
+    ['an invalid date', Date, undefined, [Type(() => Date)], 'soon', 'class Date'],
+    ['a field without a decorator or a type', undefined, null, [], 'off', 'Settings.x has no known type'],
+  ])('rejects what does not convert, in %s', (_, designed, initial, decorators, x, expected) => {
     const outcome = outcomeOf(classWith(designed, initial, decorators), { x });
-    expect(outcome).toEqual({ value: { x: expected }, unconverted: [`x=${x}`] });
+    expect(outcome).toEqual({ violations: [expect.stringContaining(expected as string)] });
+  });
+
+  it('rejects the same text at a start as in a later release', async () => {
+    const type = classWith(Object, 1_000, []);
+    ConfigClass({ namespace: 'env' })(type);
+    const center = new FakeCenter();
+    center.publish({ env: { content: 'x: 2000' } });
+    const ref = await center.client({ cache: false }).config.ref(type);
+    center.publish({ env: { content: 'x: 30s' } });
+    await center.clock.settle();
+    expect(ref.value).toEqual({ x: 2_000 });
+    await expect(center.client({ cache: false }).config.ref(type)).rejects.toThrow('x: must be a number');
+  });
+
+  it('converts the value of a setter', () => {
+    class Settings {
+      last: unknown;
+      @ConfigKey('enabled') set enabled(value: boolean) {
+        this.last = value;
+      }
+    }
+    expect(outcomeOf(Settings, { enabled: 'off' })).toEqual({ value: { last: false } });
   });
 
   it('reports a required empty number, and no optional one', () => {
@@ -130,17 +215,17 @@ describe('the conversion of a property', () => {
       @ConfigKey('db.main') @ValidateNested() main: Pool = Object.assign(new Pool(), { max: 9 });
       @ValidateNested() @Type(() => Pool) replicas: Pool[] = [];
     }
-    const values: ConfigTree = {
-      main: { max: '', isShared: 'hunter2' },
-      replicas: [{ isShared: 'on' }, { max: '', isShared: 'x' }],
-    };
-    const { value } = definitionOf(Database).validate(values) as { value: Database };
-    expect(value).toMatchObject({ main: { max: 9 }, replicas: [{ isShared: true }, { max: 5 }] });
+    const valuesWith = (isShared: string): ConfigTree => ({
+      main: { max: '', isShared },
+      replicas: [{ isShared: 'on' }, { max: '', isShared }],
+    });
+    expect(definitionOf(Database).validate(valuesWith('no'))).toMatchObject({
+      value: { main: { max: 9, isShared: false }, replicas: [{ isShared: true }, { max: 5 }] },
+    });
     const expected = 'must be a boolean (true, false, 1, 0, yes, no, on, off)';
-    expect(unconvertedIn(value)).toEqual([
-      { path: 'db.main.isShared', text: 'hunter2', message: `db.main.isShared: ${expected}` },
-      { path: 'replicas[1].isShared', text: 'x', message: `replicas[1].isShared: ${expected}` },
-    ]);
+    expect(definitionOf(Database).validate(valuesWith('hunter2'))).toEqual({
+      violations: [`db.main.isShared: ${expected}`, `replicas[1].isShared: ${expected}`],
+    });
   });
 
   it('reads the store, and not the default, if the variable in env is empty', async () => {
@@ -158,7 +243,7 @@ describe('the conversion of a property', () => {
     const configClass = classWith(Number, 80, [ConfigKey('x', { env: 'PORT' }), IsInt()]);
     const decorated = { configClass, paths: new Map(), parsed: new Set<string>() };
     const results = ['3000', ''].map((own) =>
-      validateDecorated(decorated, { x: '' }, { isVariable: () => false, own: () => own }),
+      validateDecorated(decorated, { x: '' }, { isVariable: () => false, own: () => own, stored: () => '' }),
     );
     expect(results).toEqual([{ value: { x: 3000 } }, { value: { x: 80 } }]);
   });
@@ -174,18 +259,6 @@ describe('the conversion of a property', () => {
     center.publish({ env: { content: `x: ${JSON.stringify(stored)}` } });
     const { value } = await center.client({ environment, moduleValues: () => 3000 }).config.ref(type);
     expect(value).toEqual({ x: expected });
-  });
-
-  it('warns once of a value that does not have its inferred type', () => {
-    const warn = vi.spyOn(logger, 'warn').mockReturnValue();
-    onTestFinished(() => warn.mockRestore());
-    const type = classWith(Object, false, []);
-    outcomeOf(type, { x: 'true' });
-    expect(warn).not.toHaveBeenCalled();
-    for (const x of ['off', 'on']) outcomeOf(type, { x });
-    expect(warn.mock.calls).toEqual([
-      [expect.stringMatching(/^Settings\.x holds a string.*@IsBoolean\(\) \(type-inferred\)$/)],
-    ]);
   });
 });
 
@@ -244,6 +317,15 @@ it('converts the properties of the classes in a Map or a Set', () => {
   expect(outcomeOf(Settings, { byName: stored, all: Object.values(stored) })).toEqual({
     value: { byName: new Map(Object.entries(converted)), all: new Set(Object.values(converted)) },
   });
+});
+
+it('converts the classes in a Map that has no annotation', () => {
+  class Tenant {
+    port = 1;
+  }
+  const Settings = classWith(undefined, new Map(), [ValidateNested(), Type(() => Tenant)]);
+  const { value } = outcomeOf(Settings, { x: { a: { port: '80' } } });
+  expect(value).toStrictEqual({ x: new Map([['a', Object.assign(new Tenant(), { port: 80 })]]) });
 });
 
 describe('a class whose constructor needs arguments', () => {

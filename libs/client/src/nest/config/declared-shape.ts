@@ -1,7 +1,8 @@
 import { type ConfigTree, type ConfigValue, merge, sameValue, setMember } from '@conclave/config-model';
-import { defaultsOf, isInstanceOfClass, isOwnClass, isPlain } from './declared-types.js';
+import { defaultsOf, isInstanceOfClass, isPlain } from './declared-types.js';
 import { type InstanceConversion } from './instance-conversion.js';
 import { type PropertyPath } from './property-path.js';
+import { propertyType } from './property-type.js';
 import { rulesOf } from './validation-rules.js';
 import { nestedClassOf } from './nested-classes.js';
 
@@ -15,7 +16,7 @@ type Type = new () => object;
 export function inDeclaredShape(type: Type, plain: ConfigTree): ConfigTree {
   const shaped: Record<string, ConfigValue> = {};
   for (const [name, value] of Object.entries(withDeclaredObjects(type, plain))) {
-    const nested = isPlain(value) ? nestedClass(type, name) : undefined;
+    const nested = isPlain(value) && !isMap(type, name) ? nestedClassOf(type, name) : undefined;
     setMember(shaped, name, nested === undefined ? value : inDeclaredShape(nested, value as ConfigTree));
   }
   return overInitializers(type, shaped);
@@ -57,13 +58,8 @@ function isDeclared(type: Type, name: string): boolean {
   );
 }
 
-/** The application's class of a property, found by its declared type or its initializer. */
-export function nestedClass(type: Type, name: string): Type | undefined {
-  const prototype = type.prototype as object;
-  const declared: unknown = Reflect.getMetadata('design:type', prototype, name);
-  if (isOwnClass(declared)) return declared;
-  const initial = defaultsOf(prototype)[name];
-  return isInstanceOfClass(initial) ? (initial.constructor as Type) : nestedClassOf(type, name);
+function isMap(type: Type, name: string): boolean {
+  return propertyType(type, name)?.type === Map;
 }
 
 /**

@@ -7,7 +7,12 @@ import {
   keyNames,
 } from '../../config/model/config-class.js';
 import { checkOptions, rejectStandardDecorator } from '../module/option-checks.js';
-import { type DecoratedClassOptions, describeClass, setClassOptions } from './class-metadata.js';
+import {
+  type DecoratedClassOptions,
+  describeClass,
+  setClassOptions,
+  withInheritedOptions,
+} from './class-metadata.js';
 import { addConfigClass, addSecret } from './secrets.js';
 import { addKey } from './property-options.js';
 
@@ -21,13 +26,13 @@ const remedies = {
  * Declares a config class, whose properties are read from the store and follow every valid release. Its properties are
  * those with {@link ConfigKey}, a class-validator decorator, or an initial value, which is their default. The class is
  * validated as a whole, and each value is a frozen instance of it. A subclass inherits everything. If you decorate it
- * again, the new options replace all of these, including `schema`.
+ * again, it keeps the options that you do not set.
  *
- * Values are converted to the property's declared type (number, boolean, bigint or string). Nested classes need
- * `@ValidateNested()`, and in an array or a union such as `Item | null` also `@Type(() => Item)`. Requires
- * class-validator and class-transformer, or a `schema`.
+ * Each value is converted to its property's type, which comes from the annotation, a validator or the default. A value
+ * that does not convert is a violation. A nested class in a list, or in a union such as `Item | null`, needs
+ * `@Type(() => Item)`. Requires class-validator and class-transformer, or a `schema`.
  *
- * @throws InvalidArgumentError unless exactly one of `namespace` and `keys` is set.
+ * @throws InvalidArgumentError unless exactly one of `namespace` and `keys` is set or inherited.
  *
  * @example
  * ```ts
@@ -58,10 +63,11 @@ export function ConfigClass(options: DecoratedClassOptions): ClassDecorator {
   return (target, context?: unknown) => {
     rejectStandardDecorator('@ConfigClass', context);
     checkOptions(`@ConfigClass of ${target.name}`, options, decoratedNames, remedies);
-    if ((options.namespace === undefined) === (options.keys === undefined)) {
+    const complete = withInheritedOptions(target, options);
+    if ((complete.namespace === undefined) === (complete.keys === undefined)) {
       throw new InvalidArgumentError(`@ConfigClass of ${target.name}: set either namespace or keys`);
     }
-    setClassOptions(target, options);
+    setClassOptions(target, complete);
     addConfigClass(target.prototype as object);
     describeConfigClass(target, describeClass);
   };
@@ -69,6 +75,7 @@ export function ConfigClass(options: DecoratedClassOptions): ClassDecorator {
 
 /**
  * Sets the source of a property: its path in the document, a default, or an environment variable that takes precedence.
+ * In a nested class, the path is relative, and `default` is the only option.
  */
 export function ConfigKey(
   path: string,

@@ -1,9 +1,11 @@
 import { type ConfigTree } from '@conclave/config-model';
 import { type ConfigClassRef } from '../../config/model/config-class.js';
-import { propertyType } from './declared-types.js';
+import { type Mismatch } from './instance-conversion.js';
 import { keysOf } from './property-options.js';
 import { isSamePath, memberAt, type PropertyPath, withMember } from './property-path.js';
+import { propertyType } from './property-type.js';
 import { type Attempt } from './validation-attempt.js';
+import { type Violation } from './violations.js';
 
 /** What the client knows about the sources of a class's properties. */
 export interface PropertySources {
@@ -11,6 +13,8 @@ export interface PropertySources {
   readonly isVariable: (property: string) => boolean;
   /** The value in the application's own configuration. */
   readonly own: (property: string) => unknown;
+  /** The value in the document. */
+  readonly stored: (property: string) => unknown;
 }
 
 /**
@@ -28,11 +32,10 @@ export function withEmptyUnset(
   const keys = keysOf(type.prototype as object);
   const isVariable = (property: string): boolean =>
     sources?.isVariable(property) ?? keys.get(property)?.env !== undefined;
-  const empty = [...first.violations, ...first.mismatches.filter(({ isInferred }) => !isInferred)]
-    .map(({ path }) => path)
-    .filter(
-      (path) => memberAt(first.plain, path) === '' && isNumberOrBoolean(path) && !isVariable(path[0]!.name),
-    );
+  const empty = first.violations
+    .filter(({ path }) => memberAt(first.plain, path) === '' && !isVariable(path[0]!.name))
+    .filter(isNumberOrBoolean)
+    .map(({ path }) => path);
   if (empty.length === 0) return first;
   const fallbackAt = ([step, ...below]: PropertyPath): unknown =>
     [sources?.own(step!.name), keys.get(step!.name)?.default]
@@ -41,8 +44,6 @@ export function withEmptyUnset(
       .find((value) => value !== undefined && value !== '');
   const second = attempt(empty.reduce((tree, path) => withMember(tree, path, fallbackAt(path)), first.plain));
   if (second.instance !== undefined) return second;
-  // With `@ValidateIf`, a class can accept the empty string and still reject a missing value.
-  if (first.instance !== undefined) return first;
   // A required value is reported as it is stored, and not as missing.
   const required = first.violations.filter(
     ({ path }) => includes(second.violations, path) && memberAt(first.plain, path) === '',
@@ -55,8 +56,11 @@ function includes(violations: Attempt['violations'], path: PropertyPath): boolea
   return violations.some((violation) => isSamePath(violation.path, path));
 }
 
-function isNumberOrBoolean(path: PropertyPath): boolean {
-  const { owner, name } = path.at(-1)!;
-  const type = owner && propertyType(owner, name).type;
+/** An item of a list cannot be unset. */
+function isNumberOrBoolean(violation: Violation | Mismatch): boolean {
+  const { owner, name } = violation.path.at(-1)!;
+  if (owner === undefined) return false;
+  const type =
+    'type' in violation ? violation.type : propertyType(owner.constructor as new () => object, name)?.type;
   return type === Number || type === BigInt || type === Boolean;
 }

@@ -2,10 +2,9 @@ import { inspect } from 'node:util';
 import { type ConfigTree } from '@conclave/config-model';
 import { Type } from 'class-transformer';
 import { ValidateNested } from 'class-validator';
-import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { z } from 'zod';
 import { type ConfigClassRef, definitionOf } from '../../config/model/config-class.js';
-import { logger } from '../module/logger.js';
 import { ConfigClass, ConfigKey, Secret } from './decorators.js';
 
 const namespace = 'billing';
@@ -81,9 +80,7 @@ describe('a secret in the class of an item', () => {
     });
   });
 
-  it('causes a warning if nothing declares that class', () => {
-    const warn = vi.spyOn(logger, 'warn').mockImplementation(() => undefined);
-    onTestFinished(() => warn.mockRestore());
+  it('is a violation if nothing declares that class', () => {
     @ConfigClass({ namespace, schema: z.record(z.string(), z.unknown()) })
     class Undeclared {
       @ConfigKey('logins') logins: Login[] = [];
@@ -92,10 +89,21 @@ describe('a secret in the class of an item', () => {
       @Secret() url = '';
       links: { url: string }[] = [];
     }
-    printed(Undeclared, { logins: [planted], hidden: [planted], typed: [planted], links: [{ url: '/' }] });
-    expect(warn.mock.calls).toEqual([
-      [expect.stringMatching(/^Undeclared\.logins .*@Type\(\(\) => Login\).*\(type-unknown\)$/)],
-    ]);
+    const logins = (): ConfigTree[] => [{ ...planted }];
+    const values = { logins: logins(), hidden: logins(), typed: logins(), links: [{ url: '/' }] };
+    expect(definitionOf(Undeclared).validate(values)).toEqual({
+      violations: [expect.stringMatching(/^logins: Undeclared\.logins .*Login\.password.*@Type/)],
+    });
+  });
+
+  it('is a violation without a schema too', () => {
+    @ConfigClass({ namespace })
+    class Undeclared {
+      @ConfigKey('logins') logins: Login[] = [];
+    }
+    const text = printed(Undeclared, { logins: [planted] });
+    expect(text).toContain('cannot redact it');
+    expect(text).not.toContain('planted');
   });
 
   @ConfigClass({ namespace })

@@ -1,64 +1,50 @@
-import { type ConfigClassRef } from '../../config/model/config-class.js';
-import { optionalPeer } from '../module/optional-peer.js';
-import { isInstanceOfClass, type PlainToInstance } from './declared-types.js';
+import { defaultsOf, isInstanceOfClass, isOwnClass } from './declared-types.js';
+import { keysOf } from './property-options.js';
+import { itemsOf } from './property-path.js';
+import { secretsOf } from './secrets.js';
+import { transformerDecorators } from './transformer-decorators.js';
 import { rulesOf } from './validation-rules.js';
 
-interface ClassTransformer {
-  readonly plainToInstance: PlainToInstance;
+type Type = new () => object;
+
+/** The default of a property: that of its `@ConfigKey`, or else its initializer. */
+export function defaultOf(owner: Type, property: string): unknown {
+  const prototype = owner.prototype as object;
+  return keysOf(prototype).get(property)?.default ?? defaultsOf(prototype)[property];
 }
 
-const use = 'classes with @ConfigClass';
-export const transformer = (): ClassTransformer => optionalPeer('class-transformer', use);
-
-/** The class of a `@ValidateNested()` property, or of its items. */
-export function nestedClassOf(
-  owner: ConfigClassRef<object>,
-  property: string,
-): ConfigClassRef<object> | undefined {
-  const found = rulesOf(owner);
-  if (!found.some(({ propertyName, type }) => propertyName === property && type === 'nestedValidation'))
-    return undefined;
-  return typedClassOf(owner, property);
+/** The application's class of a property or of its items: from `@Type`, the annotation or the default. */
+export function nestedClassOf(owner: Type, property: string): Type | undefined {
+  const annotated: unknown = Reflect.getMetadata('design:type', owner.prototype as object, property);
+  return (
+    typedClassOf(owner, property) ??
+    (isOwnClass(annotated) ? annotated : classOfDefault(defaultOf(owner, property)))
+  );
 }
-
-const typedClasses = new WeakMap<object, Map<string, ConfigClassRef<object> | undefined>>();
 
 /** The class that the `@Type` of a property names. */
-export function typedClassOf(
-  owner: ConfigClassRef<object>,
-  property: string,
-): ConfigClassRef<object> | undefined {
-  const known = typedClasses.get(owner) ?? new Map<string, ConfigClassRef<object> | undefined>();
-  typedClasses.set(owner, known);
-  if (!known.has(property)) known.set(property, sampledClassOf(owner, property));
-  return known.get(property);
+export function typedClassOf(owner: Type, property: string): Type | undefined {
+  const { cast } = transformerDecorators(owner, property);
+  return isOwnClass(cast) ? cast : undefined;
 }
 
-/** class-transformer does not export what `@Type` records, so this converts a sample. */
-function sampledClassOf(owner: ConfigClassRef<object>, property: string): ConfigClassRef<object> | undefined {
-  try {
-    const sample = transformer().plainToInstance(owner, { [property]: [{}] }, { exposeDefaultValues: true });
-    const [item] = (sample as Record<string, unknown[]>)[property] ?? [];
-    return isInstanceOfClass(item) ? (item.constructor as ConfigClassRef<object>) : undefined;
-  } catch {
-    // A `@Transform` may reject the sample, and a class with a schema does not need class-transformer.
-    return undefined;
-  }
+function classOfDefault(initial: unknown): Type | undefined {
+  const samples = isInstanceOfClass(initial) ? [initial] : itemsOf(initial).map(([, item]) => item);
+  const classes = new Set(samples.map((each) => (isInstanceOfClass(each) ? each.constructor : undefined)));
+  return classes.size === 1 ? ([...classes][0] as Type | undefined) : undefined;
 }
 
-/** True for a property with `@Type(() => Boolean)`, which class-transformer also applies to each item of a sample. */
-export function castsToBoolean(prototype: object, property: string): boolean {
-  try {
-    const owner = prototype.constructor as ConfigClassRef<object>;
-    const sample = transformer().plainToInstance(
-      owner,
-      { [property]: ['off'] },
-      { exposeDefaultValues: true },
-    );
-    const items: unknown = Reflect.get(sample, property);
-    return Array.isArray(items) && items[0] === true;
-  } catch {
-    // A `@Transform` may reject the sample.
-    return false;
-  }
+export function hasValidateNested(owner: Type, property: string): boolean {
+  return rulesOf(owner, property).some(({ type }) => type === 'nestedValidation');
+}
+
+/** The names of a class's own properties, and of those that it has decorated. */
+export function propertiesOf(type: Type): ReadonlySet<string> {
+  const prototype = type.prototype as object;
+  return new Set([
+    ...keysOf(prototype).keys(),
+    ...secretsOf(prototype),
+    ...rulesOf(type).map(({ propertyName }) => propertyName),
+    ...Object.keys(defaultsOf(prototype)),
+  ]);
 }

@@ -1,3 +1,5 @@
+import { isInstanceOfClass } from './declared-types.js';
+import { keysOf } from './property-options.js';
 import { secretsOf } from './secrets.js';
 
 /** One step from an instance of a class to a property, or from a list to an item. */
@@ -15,7 +17,7 @@ export function documentPath(path: PropertyPath, paths: ReadonlyMap<string, stri
   return path
     .map(({ owner, name }, depth) => {
       if (depth === 0) return paths.get(name) ?? name;
-      return owner === undefined ? `[${name}]` : `.${name}`;
+      return owner === undefined ? `[${name}]` : `.${keysOf(owner).get(name)?.path ?? name}`;
     })
     .join('');
 }
@@ -52,4 +54,13 @@ export function withMember<T extends object>(root: T, [step, ...rest]: PropertyP
   if (value === undefined) Reflect.deleteProperty(copy, step.name);
   else Reflect.set(copy, step.name, value);
   return copy;
+}
+
+/** An instance of a class itself, or those in a list, `Set` or `Map`, each with its path. */
+export function instancesAt(
+  value: unknown,
+  path: PropertyPath,
+): readonly (readonly [PropertyPath, object])[] {
+  if (isInstanceOfClass(value)) return [[path, value]];
+  return itemsOf(value).flatMap(([step, item]) => (isInstanceOfClass(item) ? [[[...path, step], item]] : []));
 }

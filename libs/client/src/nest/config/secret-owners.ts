@@ -2,7 +2,8 @@ import { membersOf, objectsIn } from '../../config/values/objects-in.js';
 import { defaultsOf, isInstanceOfClass, isOwnClass, isPlain } from './declared-types.js';
 import { typedClassOf } from './nested-classes.js';
 import { itemsOf } from './property-path.js';
-import { isSecretName, secretsOf } from './secrets.js';
+import { isSecretName, nestedClassWithSecret, secretsOf } from './secrets.js';
+import { type Violation } from './violations.js';
 
 type Type = new () => object;
 
@@ -22,8 +23,28 @@ export function secretOwnersIn(type: Type, value: object): ReadonlyMap<object, R
   return owners;
 }
 
+/**
+ * Finds the properties that may contain a secret of a nested class in an object whose class is unknown. Redacting by name
+ * alone would also change the JSON of unrelated values.
+ */
+export function unredactedSecrets(type: Type, value: object): readonly Violation[] {
+  if (!hasSecretName(value)) return [];
+  const undeclared = undeclaredObjectsIn(type, value);
+  return membersOf(value).flatMap(([name, member]) => {
+    const objects = [...objectsIn(member).keys()].filter((each) => undeclared.has(each));
+    return [...new Set(objects.flatMap(Object.keys))].flatMap((key) => {
+      const nested = nestedClassWithSecret(key);
+      if (nested === undefined) return [];
+      return {
+        path: [{ owner: type.prototype as object, name }],
+        message: `${type.name}.${name} contains '${key}' in an object of an unknown class, so the @Secret() of ${nested}.${key} cannot redact it; declare the object's class with @Type, or mark the whole property with @Secret()`,
+      };
+    });
+  });
+}
+
 /** The plain objects in a value of a config class whose class is unknown, except those inside a secret. */
-export function undeclaredObjectsIn(type: Type, value: object): ReadonlySet<object> {
+function undeclaredObjectsIn(type: Type, value: object): ReadonlySet<object> {
   const samples = samplesIn(type, value);
   const undeclared = new Set(
     [...objectsIn(value).keys()].filter((each) => isPlain(each) && !samples.has(each)),

@@ -16,8 +16,11 @@ export function secretsOf(prototype: object): ReadonlySet<string> {
   return (Reflect.getMetadata(secretsKey, prototype) as ReadonlySet<string> | undefined) ?? new Set();
 }
 
-export function addConfigClass(prototype: object): void {
+/** The parents of a config class are not nested classes either. */
+export function addConfigClass(prototype: object | null): void {
+  if (prototype === null) return;
   configClasses.add(prototype);
+  addConfigClass(Object.getPrototypeOf(prototype) as object | null);
 }
 
 /** True if any class has a secret of this name. */

@@ -1,6 +1,6 @@
 import { type ConfigTree } from '@conclave/config-model';
-import { nestedClass } from './declared-shape.js';
 import { isPlain } from './declared-types.js';
+import { nestedClassOf } from './nested-classes.js';
 import { type PropertyPath } from './property-path.js';
 
 type Type = new () => object;
@@ -32,7 +32,7 @@ export function transformFailures(
     const message = failureOf(() => instantiate(type, alone));
     if (message === undefined) return [];
     const path = [...parent, { owner: type.prototype as object, name }];
-    const nested = typeof value === 'object' ? nestedClass(type, name) : undefined;
+    const nested = typeof value === 'object' ? nestedClassOf(type, name) : undefined;
     const below = nested === undefined ? [] : failuresBelow(nested, value, instantiate, path);
     return below.length > 0 ? below : [{ path, message }];
   });

@@ -3,20 +3,20 @@ import { ExitAttempt } from '../../base/exit-guard.js';
 import { type ConfigClassRef } from '../../config/model/config-class.js';
 import { keepInitializers, keepPatterns } from './declared-shape.js';
 import { InstanceConversion, type Mismatch } from './instance-conversion.js';
-import { transformer } from './nested-classes.js';
-import { isSecretPath, memberAt } from './property-path.js';
+import { isSamePath, isSecretPath, memberAt, type PropertyPath } from './property-path.js';
 import { secretTextsIn } from './secret-owners.js';
 import { transformFailures } from './transform-failures.js';
-import { validator } from './validation-rules.js';
-import { quotesAny, type Violation, violationsOf } from './violations.js';
+import { transformer } from './transformer-decorators.js';
+import { ruleViolations } from './rule-violations.js';
+import { unappliedDeclarations } from './unapplied-declarations.js';
+import { quotesAny, type Violation } from './violations.js';
 
 /** The result of converting and validating one input. */
 export interface Attempt {
   readonly plain: ConfigTree;
   /** Undefined if there are violations. */
   readonly instance: object | undefined;
-  readonly violations: readonly Violation[];
-  readonly mismatches: readonly Mismatch[];
+  readonly violations: readonly (Violation | Mismatch)[];
 }
 
 /** @param parsed the results of the class's own parsers, which are not converted. */
@@ -32,24 +32,32 @@ export function attempt(type: ConfigClassRef<object>, plain: ConfigTree, parsed:
       path,
       message: isSecretPath(path) || quotesAny(message, secrets) ? 'cannot be transformed' : message,
     }));
-    return { plain, instance: undefined, violations, mismatches: [] };
+    return { plain, instance: undefined, violations };
   }
   const instance = Object.assign(converted.instance, parsed);
-  const errors = validator().validateSync(instance, { forbidUnknownValues: false });
+  const ofRules = ruleViolations(instance, () => secretTextsIn(type, instance));
+  // A rule has the more exact message.
+  const mismatches = converted.mismatches.filter(
+    ({ path }) => !ofRules.some((other) => isSamePath(other.path, path.slice(0, other.path.length))),
+  );
   // A boolean whose validators accept an empty string is off. As unset, it could get a default that is true.
-  const switches = converted.mismatches.filter(isEmptySwitch);
+  const switches = mismatches.filter(
+    ({ type, path }) => type === Boolean && memberAt(plain, path) === '' && isMember(path),
+  );
   for (const { path } of switches)
     Reflect.set(memberAt(instance, path.slice(0, -1)) as object, path.at(-1)!.name, false);
-  return {
-    plain,
-    instance: errors.length === 0 ? instance : undefined,
-    violations: errors.length === 0 ? [] : violationsOf(errors, secretTextsIn(type, instance)),
-    mismatches: converted.mismatches.filter((mismatch) => !switches.includes(mismatch)),
-  };
+  const violations = [
+    ...ofRules,
+    ...mismatches.filter((mismatch) => !switches.includes(mismatch)),
+    ...unappliedDeclarations(instance, plain),
+  ];
+  return { plain, instance: violations.length === 0 ? instance : undefined, violations };
 }
 
-function isEmptySwitch({ type, value, isInferred }: Mismatch): boolean {
-  return type === 'boolean' && value === '' && !isInferred;
+/** False for an item of a list, `Set` or `Map`. */
+function isMember(path: PropertyPath): boolean {
+  const { owner } = path.at(-1)!;
+  return owner !== undefined && owner !== Map.prototype;
 }
 
 function instantiate(

@@ -8,6 +8,15 @@ export interface ValidationRule {
   /** Such as `isInt`. */
   readonly name?: string;
   readonly each?: boolean;
+  /** The arguments of the decorator. */
+  readonly constraints?: readonly unknown[];
+  readonly constraintCls?: object;
+}
+
+/** The implementation of a rule. */
+export interface Constraint {
+  readonly async: boolean;
+  readonly instance: { validate(value: unknown, context: object): unknown };
 }
 
 interface ClassValidator {
@@ -19,12 +28,25 @@ interface ClassValidator {
       always: boolean,
       strictGroups: boolean,
     ): readonly ValidationRule[];
+    getTargetValidatorConstraints(target: object): readonly Constraint[];
   };
 }
 
 export const validator = (): ClassValidator => optionalPeer('class-validator', 'classes with @ConfigClass');
 
-/** Includes the inherited rules. */
-export function rulesOf(type: object): readonly ValidationRule[] {
-  return validator().getMetadataStorage().getTargetValidationMetadatas(type, '', false, false);
+/** The rules of a class, or of one property, including the inherited ones. */
+export function rulesOf(type: object, property?: string): readonly ValidationRule[] {
+  // The first decorator creates this storage. An application that has only schemas does not need class-validator.
+  if (!('classValidatorMetadataStorage' in globalThis)) return [];
+  const rules = validator().getMetadataStorage().getTargetValidationMetadatas(type, '', false, false);
+  return property === undefined ? rules : rules.filter(({ propertyName }) => propertyName === property);
+}
+
+/** True for `@ValidateIf` and `@IsOptional`. */
+export function isCondition({ type }: ValidationRule): boolean {
+  return type === 'conditionalValidation';
+}
+
+export function isValidateIf(rule: ValidationRule): boolean {
+  return isCondition(rule) && rule.name !== 'isOptional';
 }

@@ -1,5 +1,5 @@
 import { inspect } from 'node:util';
-import { isSecretPath, type PropertyPath } from './property-path.js';
+import { documentPath, isSecretPath, type PropertyPath } from './property-path.js';
 import { textsIn } from './secret-owners.js';
 
 /** The errors of class-validator for one property. */
@@ -15,6 +15,11 @@ export interface Violation {
   readonly path: PropertyPath;
   /** The sentence after the path, without secrets: `must not be greater than 10, is 99`. */
   readonly message: string;
+}
+
+/** @param paths the path in the document of each property of the config class. */
+export function sentenceOf({ path, message }: Violation, paths: ReadonlyMap<string, string>): string {
+  return `${documentPath(path, paths)}: ${message}`;
 }
 
 /** One violation for each violated rule. @param secrets those of the whole instance. */

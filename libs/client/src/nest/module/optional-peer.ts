@@ -11,6 +11,7 @@ export type OptionalPeer =
   | '@nestjs/schedule'
   | '@nestjs/terminus'
   | 'class-transformer'
+  | 'class-transformer/cjs/storage.js'
   | 'class-validator'
   | 'mysql2'
   | 'pg'
@@ -68,6 +69,10 @@ function load(name: OptionalPeer): unknown {
         return isFollowed
           ? require('class-transformer')
           : createRequire(import.meta.url)('class-transformer');
+      case 'class-transformer/cjs/storage.js':
+        return isFollowed
+          ? require('class-transformer/cjs/storage.js')
+          : createRequire(import.meta.url)('class-transformer/cjs/storage.js');
       case 'class-validator':
         return isFollowed ? require('class-validator') : createRequire(import.meta.url)('class-validator');
       case 'mysql2':
