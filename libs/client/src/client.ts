@@ -17,6 +17,7 @@ import { HeldCalls, HeldStore } from './base/held-store.js';
 import { type ClientWarning, type Host, nodeHost } from './base/host.js';
 import { type KvStore } from './base/kv-store.js';
 import { CountedHold, heldUntil, heldWhileSubscribed } from './base/process-hold.js';
+import { checkNodeVersion } from './base/node-version.js';
 import { type Clock, nodeRuntime, type Runtime } from './base/runtime.js';
 import { Stop, whenAborted } from './base/stop.js';
 import { StoreOutage } from './base/store-outage.js';
@@ -202,6 +203,7 @@ export type Connect = (...parts: Parameters<typeof remoteNetwork>) => {
 
 /** Like {@link createClient}, for a caller that has checked the names of the options. */
 export function assembleClient(given: ClientOptions, connect: Connect = remoteNetwork): ConclaveClient {
+  checkNodeVersion();
   const options = { ...given, ...resolveOptions(given) };
   const runtime: Runtime = {
     clock: simulatedClockOf(options) ?? backgroundClock,
