@@ -92,13 +92,13 @@ export class ApprovalClient {
       );
     }
     const common = { env, comment: requested.comment, preflight };
-    const { app, namespace, restores: to } = documents[0]!;
+    const { app, namespace, restores: to, secrets } = documents[0]!;
     if (kind === 'rollback' && documents.length > 1)
       return this.undoGroup(name, { ...common, app, namespace });
     const bodies = {
       release: { ...common, allowMissingKeys, includeAborted, skipRollback, expectErrors, documents },
       rollout: { ...common, allowMissingKeys, expectErrors, documents, plan },
-      rollback: { ...common, app, namespace, to },
+      rollback: { ...common, app, namespace, to, secrets },
       restore: { ...common, ...restore },
       trial: { env, documents, ...target },
     };

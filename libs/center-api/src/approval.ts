@@ -3,6 +3,7 @@ import { type ChangedSetting } from './draft-changes.js';
 import { type ChangedValue, type EffectiveChange, type Int64, type Reach } from './namespace.js';
 import { type Preflight, type PreflightOptions } from './preflight.js';
 import { type EmergencyRestore, type RestoreNotes, type RestoreTarget } from './restore.js';
+import { type RollbackSecrets } from './release.js';
 import { type RolloutInstance, type RolloutPlan } from './rollout.js';
 import { type ReleasePolicy } from './verdict.js';
 
@@ -25,6 +26,8 @@ export interface ApprovalDocument {
   readonly namespace: string;
   /** For a rollback: the release to restore. */
   readonly restores?: Int64;
+  /** For a rollback to a release with other secrets: the requester's choice. */
+  readonly secrets?: RollbackSecrets;
   /** Changed paths that stay in the draft. */
   readonly without?: readonly string[];
 }

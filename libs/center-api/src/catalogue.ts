@@ -4,7 +4,7 @@ import { type Int64 } from './namespace.js';
 export interface Env {
   readonly name: string;
   readonly isProduction: boolean;
-  /** True when a rejection in preflight blocks every release; otherwise absent. */
+  /** True when silence in preflight blocks a release too; otherwise absent. */
   readonly enforcePreflight?: boolean;
   readonly description?: string;
   /** False when the name was never declared, and is known only because configuration exists under it. */
@@ -45,13 +45,14 @@ export interface NewName {
 }
 
 export interface CreateEnv extends NewName {
+  /** Default: true for the names `prod` and `production`. */
   readonly isProduction?: boolean;
   readonly description?: string;
 }
 
 /** The fields to change. All others stay as they are. */
 export interface ChangeEnv {
-  /** Check your pipelines first: one that rolls back after any failure would undo the previous release. */
+  /** Also blocks a release if instances do not respond, and an undo or emergency restore that they reject. */
   readonly enforcePreflight?: boolean;
   readonly isProduction?: boolean;
   /** An empty string removes the description. */

@@ -32,7 +32,13 @@ export type FailureReason =
   | 'in-use'
   /** The drafts have only changes from an aborted rollout. `includeAborted` releases them anyway. */
   | 'aborted-changes'
-  /** Instances of a released app reject the values, or an enforced check has no result. `preflight.override` releases them anyway. */
+  /** The drafts mix your changes with those of other authors. `includeOthers` releases them anyway. */
+  | 'other-authors'
+  /** The rollback would bring back a release that was undone. `to` names that release explicitly. */
+  | 'redo'
+  /** The release to restore has other secrets than the current one. `secrets` chooses between them. */
+  | 'secrets-differ'
+  /** Instances of a released app reject the values, a key is misspelled, or an enforced check has no result. `preflight.override` releases them anyway. */
   | 'preflight-rejected'
   /** Instances of other apps reject the values. `preflight.acknowledge` releases them anyway. */
   | 'preflight-unacknowledged'

@@ -1,13 +1,16 @@
 /** How a release treats the responses of running instances. */
 export interface PreflightOptions {
-  /** Rejects the release when an instance rejects it. Default: only in environments that enforce preflight. */
+  /**
+   * Tries the resources that have opted in, as every release in production does. It also lets a rejection block an
+   * emergency restore. Other rejections block without it.
+   */
   readonly block?: boolean;
   /** Releases despite all rejections and missing responses. The value is the reason, which the audit log records. */
   readonly override?: string;
   /** Other apps whose rejections you accept; `:hidden` means those that you cannot view. The audit log records them. */
   readonly acknowledge?: readonly string[];
   /**
-   * Lets a dry run try the resources that have opted in, as a release does that rejections would block. Each attempt
+   * Lets a dry run try the resources that have opted in, as a release in production does. Each attempt
    * is audited, and a failed login can lock an account. Default false.
    */
   readonly connect?: boolean;
@@ -22,7 +25,7 @@ export interface PreflightResource {
   readonly name: string;
   readonly state: 'passed' | 'rejected' | 'not-checked';
   /**
-   * `not-requested`: this is a dry run without `connect`, or a rejection would change nothing. `not-permitted`: you may
+   * `not-requested`: this is a dry run without `connect`, an undo, or a release outside production without `block`. `not-permitted`: you may
    * not release it, or it needs approval first. `other-app`: the values come from another app's namespace.
    */
   readonly reason?: 'not-requested' | 'not-permitted' | 'other-app' | 'timeout' | 'no-response';
@@ -61,7 +64,7 @@ export interface PreflightGroup {
   readonly hiddenIndex?: number;
   /** True when the release has no namespace of this app. Its rejection needs only an acknowledgement. */
   readonly isOtherApp: boolean;
-  /** 0 for the declared types of a build that is not running, or cannot be sent a check. */
+  /** 0 for a comparison with the declared keys: of a misspelled key, or of a type that no instance has validated. */
   readonly instances: number;
   readonly state: 'passed' | 'rejected' | 'not-checked';
   readonly reason?: NotCheckedReason;
@@ -73,7 +76,10 @@ export interface PreflightGroup {
   readonly checkedBy: readonly string[];
   /** The instance that began the check and is silent or missing. Absent for apps that you cannot view. */
   readonly begunBy?: string;
-  /** Set when that instance went missing. The build then rejects these values without a check, until one with `again`. */
+  /**
+   * Set when that instance went missing. If it was healthy, the build rejects these values without a check, until one
+   * with `again`. Otherwise dry runs have no response until then.
+   */
   readonly isRemembered?: true;
   /** Only the violations that you may view. */
   readonly violations: readonly PreflightViolation[];

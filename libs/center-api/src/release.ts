@@ -5,6 +5,7 @@ import {
   type KeyWarning,
 } from '@conclave/config-model';
 import { type ChangedSetting } from './draft-changes.js';
+import { type NumberedRelease } from './instance.js';
 import {
   type ChangedValue,
   type EffectiveChange,
@@ -42,10 +43,15 @@ export interface CreateRelease {
   readonly allowMissingKeys?: string;
   /** Also releases the changes that an aborted rollout has returned to the drafts. */
   readonly includeAborted?: boolean;
+  /** Releases your changes together with those of other authors. `seenDraft` or an approval confirms them too. */
+  readonly includeOthers?: boolean;
   readonly policy?: ReleasePolicy;
   /** The reason for bypassing the environment's automatic rollback. It is audited. */
   readonly skipRollback?: string;
-  /** The reason why the release may fail work, which then only causes warnings. It is audited, and an approval covers it. */
+  /**
+   * The reason why the release may fail work, which then only causes warnings. It is audited, and an approval covers
+   * it. With nothing to release, it clears the failure of the current releases.
+   */
   readonly expectErrors?: string;
 }
 
@@ -70,6 +76,17 @@ export interface WithheldChanges extends AbortedChanges {
   readonly namespace: string;
 }
 
+/** A release that was undone, and the rollback or restore that has undone it. */
+export interface Redo {
+  readonly release: Int64;
+  readonly undoneBy: Int64;
+  /** Milliseconds since the Unix epoch. */
+  readonly undoneAt: number;
+}
+
+/** `keep`: the current secrets stay. `restore`: those of the restored release return. */
+export type RollbackSecrets = 'keep' | 'restore';
+
 export interface ReleaseOutcome {
   readonly env: string;
   /** The revision of the release; absent for a dry run, and when nothing was released. */
@@ -79,9 +96,13 @@ export interface ReleaseOutcome {
   readonly effective?: readonly EffectiveChange[];
   /** For a dry run, when other namespaces extend the changed ones, or other apps read them. */
   readonly reach?: Reach;
-  /** Set if the config center will reach a verdict on the release. */
+  /** The policy of the release's verdict. */
   readonly policy?: EffectivePolicy;
+  /** The current releases whose failure `expectErrors` has cleared, because there was nothing to release. */
+  readonly cleared?: readonly NumberedRelease[];
   readonly withheld?: readonly WithheldChanges[];
+  /** For a rollback that brings back a release which was undone. In a protected environment it needs approval. */
+  readonly redo?: Redo;
   /**
    * The responses of running instances, also for a dry run. Absent if preflight was skipped.
    */
@@ -100,8 +121,13 @@ export interface ReleaseOutcome {
  * namespace.
  */
 export interface CreateRollback extends NamespaceName {
-  /** The release to restore, in this namespace only. Default: roll back the current release, with its group. */
+  /**
+   * The release to restore, in this namespace only. Default: roll back the current release, with its group. That fails
+   * with the reason `redo` if it would bring back a release that was undone.
+   */
   readonly to?: Int64;
+  /** Only with `to`. A release before the previous one needs it if its secrets differ. Default: `restore`. */
+  readonly secrets?: RollbackSecrets;
   /** The release that was current when the author looked at it. Default: the current release. */
   readonly seenRelease?: Int64;
   /** Rolls back the rest of the group when a namespace has no earlier release. By default that is an error. */
@@ -132,7 +158,7 @@ export interface ReleaseSummary extends NamespaceName {
   /** In lists: the first few changed paths, and the number of all. */
   readonly changedPaths?: readonly string[];
   readonly changeCount?: number;
-  /** In lists, for a release with a policy. */
+  /** In lists. An automatic rollback and a promotion have none. */
   readonly verdict?: VerdictState;
   readonly afterVerdict?: AfterVerdict;
   /** In lists: the user who approved it, in a protected environment. */
@@ -151,6 +177,8 @@ export interface StoreRestore {
 }
 
 export interface ReleaseDetail extends ReleaseSummary {
+  /** Set when it has undone the previous release, so that a rollback without `to` cannot undo it. */
+  readonly isUndo?: true;
   readonly format: DocumentFormat;
   readonly content: string;
   /** The differences from the previous release, or from the requested one. */

@@ -335,6 +335,7 @@ export {
 export { restartTest } from './declared/restart-rules.js';
 export { KeyChecker, type KeyWarning, keyWarningsMax } from './declared/key-checker.js';
 export { combinedOpenness, keyUse } from './declared/key-use.js';
+export { type Misspelling, misspellingsIn } from './declared/misspellings.js';
 export { mergeKeys } from './declared/merge-keys.js';
 export { secretMask, SecretPaths } from './declared/secret-paths.js';
 export { editDistance, nearest } from './nearest.js';

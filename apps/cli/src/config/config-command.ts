@@ -127,17 +127,23 @@ function addReleasing(make: MakeCommand): void {
       '--connect',
       'let one instance per build try its resources with the values; failed logins can lock an account',
     )
-    .option('--again', 'repeat a check during which an instance went missing; this can end another instance');
+    .option('--again', 'repeat a check during which an instance went missing; this can end another instance')
+    .option('--include-others', "check your changes together with other authors' changes");
   rolloutArguments(
     publishArguments(make('release', 'release the namespaces that changed, in one transaction', release)),
   )
     .argument('<namespace...>', namespaceHelp)
+    .option(
+      '--no-wait',
+      'in production, where a release waits for its verdict by default, exit at once; automatic rollback still applies',
+    )
     .option('--without <path...>', 'keep the changes at and below these paths in the draft')
     .option('--allow-missing-keys <reason>', 'release secrets although instances have not reported their key')
     .option('--include-aborted', 'also release the changes that an aborted rollout returned to the draft')
+    .option('--include-others', "release your changes together with other authors' changes")
     .option(
       '--rollback-on-failure',
-      'let the config center roll this release back if instances fail with it and did not before; implies --check',
+      'let the config center roll this release back if instances fail with it and did not before (default in production); implies --check',
     )
     .option(
       '--bake <duration>',
@@ -145,7 +151,7 @@ function addReleasing(make: MakeCommand): void {
     )
     .option(
       '--expect-errors <reason>',
-      'only warn of failed or slower requests and other work; the audit log records the reason',
+      'only warn of failed or slower requests and other work; with nothing to release, clear the failure of the current release; the audit log records the reason',
     )
     .addOption(
       new Option(
@@ -164,5 +170,12 @@ function addReleasing(make: MakeCommand): void {
   )
     .argument('<namespace>', namespaceHelp)
     .option('--to <release>', 'restore this release number instead, in this namespace only')
+    .option('--keep-secrets', 'with --to, keep the current secrets')
+    .addOption(
+      new Option(
+        '--restore-secrets',
+        "with --to, restore that release's secrets; this is the default for the previous release",
+      ).conflicts('keepSecrets'),
+    )
     .option('--if-current <release>', 'exit with 3 and change nothing unless this release is current');
 }

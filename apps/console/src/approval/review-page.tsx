@@ -120,6 +120,7 @@ function Terms({ review }: { readonly review: ApprovalReview }): ReactElement {
     review.policy?.rollBack === true && say('approvalRollsBack'),
     review.expectErrors && say('requestsExpected', { reason: review.expectErrors }),
     review.skipRollback && say('approvalSkipsRollback', { reason: review.skipRollback }),
+    ...review.documents.map(({ secrets }) => secrets && say(`rollbackSecrets_${secrets}`)),
     review.includeAborted && say('approvalIncludesAborted'),
     ...review.diffs.map(
       ({ app, namespace, instances: count }) =>

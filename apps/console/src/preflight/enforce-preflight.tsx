@@ -1,6 +1,6 @@
 import { useTexts } from '../texts/texts.js';
 
-/** The environment setting that blocks rejected releases of every client. */
+/** The environment setting that lets silence block a release too. */
 export function EnforcePreflight({
   isEnforced,
   denial,
@@ -22,7 +22,7 @@ export function EnforcePreflight({
         />
         {say('enforcePreflight')}
       </label>
-      <p className="small dim">{say('enforcePreflightWarning')}</p>
+      <p className="small dim">{say('enforcePreflightHint')}</p>
     </div>
   );
 }

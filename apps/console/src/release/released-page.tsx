@@ -57,7 +57,7 @@ function Released({ name, current }: Props): ReactElement {
   const shown = isRolledBack ? detail.data : { ...detail.data, ...current };
   // Without readers, this page cannot show the failure of instances that have died.
   const hasReaders = progress !== undefined && progress.applied + progress.pending + progress.rejected > 0;
-  const canUndo = number !== '1' && (detail.data?.restores ?? detail.data?.restoredTo) === undefined;
+  const canUndo = number !== '1' && detail.data?.isUndo !== true;
   return (
     <>
       <div className="title">

@@ -1,6 +1,11 @@
-import { CenterError, type PreflightOptions } from '@conclave/center-api';
+import {
+  CenterError,
+  type FailureReason,
+  type PreflightOptions,
+  type RollbackSecrets,
+} from '@conclave/center-api';
 import { type NamespaceRef } from '@conclave/config-model';
-import { queryOptions, useMutation, useQuery } from '@tanstack/react-query';
+import { useMutation, useQuery } from '@tanstack/react-query';
 import { type ReactElement, useState } from 'react';
 import { useIsProtected } from '../approval/approval-queries.js';
 import { DependentRequests } from '../approval/draft-requests.js';
@@ -19,7 +24,7 @@ import { useTexts } from '../texts/texts.js';
 import { exact } from '../texts/time.js';
 import { restoredSecretsQuery } from './restored-secrets.js';
 import { releaseToUndo, rollBack, type RollbackRequest as Request } from './roll-back.js';
-import { undoneRelease } from './undone-release.js';
+import { SecretsChoice } from './secrets-choice.js';
 
 interface RollbackOptions {
   /** The namespaces, for the title of the dialog. */
@@ -39,7 +44,7 @@ interface Rollback {
 
 /**
  * A rollback whose dialog opens in production, during a rollout, after preflight has blocked it, and when it would
- * bring back a release that was rolled back or a secret that was replaced.
+ * bring back a release that was undone or a secret that was replaced.
  */
 export function useRollback(
   request: Request,
@@ -53,7 +58,8 @@ export function useRollback(
   const { mutate, isPending, isSuccess, error } = useMutation({
     mutationFn: rollBack,
     onMutate: () => setReviewed(undefined),
-    onError: (failure, sent) => setReviewed(isPreflightFailure(failure) ? sent : undefined),
+    onError: (failure, sent) =>
+      setReviewed(isPreflightFailure(failure) || hasReason(failure, 'secrets-differ') ? sent : undefined),
     onSuccess: () => onSuccess?.(),
   });
   const unconfirmed = useMutation({
@@ -74,7 +80,7 @@ export function useRollback(
         <RollbackDialog
           {...{ name, isProduction }}
           request={reviewed}
-          confirm={(preflight) => mutate({ ...reviewed, preflight })}
+          confirm={(choices) => mutate({ ...reviewed, ...choices })}
           onClose={() => setReviewed(undefined)}
         />
       ),
@@ -89,14 +95,18 @@ async function mayAbortRollout({ env, app }: Request): Promise<boolean> {
   return rollouts.some((each) => isActive(each) && each.documents.some((document) => document.app === app));
 }
 
-/** If the history cannot be read, the user decides. */
-function mayBringBack(request: Request): Promise<boolean> {
-  return queries.fetchQuery(undoneQuery(request)).then(
-    (undone) => undone !== null,
-    () => true,
-  );
+/** Without a target, the center rejects a redo. If the dry run has no answer, the user decides. */
+async function mayBringBack(request: Request): Promise<boolean> {
+  if (request.to === undefined) return false;
+  return center()
+    .rollback({ ...request, seenRelease: releaseToUndo(request), dryRun: true })
+    .then(
+      ({ redo }) => redo !== undefined,
+      (error: unknown) => !(error instanceof CenterError && error.code === 'conflict'),
+    );
 }
 
+/** If the history cannot be read, the user decides. */
 function mayRestoreSecret(request: Request): Promise<boolean> {
   return queries.fetchQuery(restoredSecretsQuery(request)).then(
     (paths) => paths.length > 0,
@@ -104,63 +114,64 @@ function mayRestoreSecret(request: Request): Promise<boolean> {
   );
 }
 
-function undoneQuery(request: Request) {
-  const { env, app, namespace, to } = request;
-  const before = String(BigInt(releaseToUndo(request)) + 1n);
-  return queryOptions({
-    queryKey: ['release', env, app, namespace, 'undone', before, to],
-    queryFn: async () => undoneRelease(await center().releases(request, { before, limit: 100 }), to) ?? null,
-    staleTime: 0,
-    retry: false,
-  });
+function hasReason(error: unknown, reason: FailureReason): boolean {
+  return error instanceof CenterError && error.reason === reason;
 }
 
 interface DialogProps {
   readonly request: Request;
   readonly name: string;
   readonly isProduction: boolean;
-  readonly confirm: (preflight: PreflightOptions | undefined) => void;
+  readonly confirm: (choices: Pick<Request, 'preflight' | 'secrets'>) => void;
   readonly onClose: () => void;
 }
 
-/** Its button does not wait for the dry run, because an undo must stay immediate during an incident. */
+/**
+ * Without a target, its button does not wait for the dry run, because an undo must stay immediate during an incident.
+ * With one, only the dry run shows whether that release was undone, or has other secrets.
+ */
 function RollbackDialog({ request, name, isProduction, confirm, onClose }: DialogProps): ReactElement {
   const { say, language } = useTexts();
   const { env, to } = request;
   const isProtected = useIsProtected(env);
   const [options, setOptions] = useState<PreflightOptions>({});
-  const check = useDryRun((once) => center().rollback({ ...request, preflight: once, dryRun: true }), {
-    queryKey: ['preflight', 'rollback', request],
+  const [choice, choose] = useState<RollbackSecrets | undefined>(request.secrets);
+  const chosen = { ...request, secrets: choice };
+  const check = useDryRun((once) => center().rollback({ ...chosen, preflight: once, dryRun: true }), {
+    queryKey: ['preflight', 'rollback', chosen],
   });
   const preflight = releaseOptions(check, options);
   const isBlocked = blockingGroups(check).length > 0;
   const undone: readonly NamespaceRef[] = check.data?.documents ?? [request];
-  const returning = useQuery(undoneQuery(request)).data;
+  const returning = check.data?.redo;
   const { data: secrets = [] } = useQuery(restoredSecretsQuery(request));
-  // After an environment's automatic rollback, the center accepts only a target that was chosen in the history.
-  const cannotReturn =
-    Boolean(returning) && check.error instanceof CenterError && check.error.code === 'conflict';
+  const needsChoice = hasReason(check.error, 'secrets-differ');
+  const isRejected = hasReason(check.error, 'redo');
+  const isReady = !isRejected && !needsChoice && (to === undefined || !check.isPending);
   const action = returning ? 'redoConfirm' : 'rollBack';
   return (
     <Ask title={say(returning ? 'redoConfirmTitle' : 'undoConfirmTitle', { name, env })} onClose={onClose}>
       <div className="rollback">
-        {returning && !cannotReturn && (
+        {returning && (
           <p className="notice" role="alert">
             {say('redoConfirmText', {
               name: `${request.app}/${request.namespace}`,
               number: returning.release,
-              by: returning.by.release,
-              time: exact(returning.by.releasedAt, language),
+              by: returning.undoneBy,
+              time: exact(returning.undoneAt, language),
             })}
           </p>
         )}
-        {secrets.length > 0 && !cannotReturn && (
+        {to !== undefined && (needsChoice || choice !== undefined) && (
+          <SecretsChoice number={to} secrets={choice} choose={choose} />
+        )}
+        {secrets.length > 0 && !isRejected && !needsChoice && choice !== 'keep' && (
           <p className="notice" role="alert">
             {say('undoRestoresSecrets', { paths: firstNames(say, secrets) })}
           </p>
         )}
         {to !== undefined && !returning && <p className="dim">{say('approvalRestores', { number: to })}</p>}
-        {isProduction && to === undefined && <p className="dim">{say('undoConfirmText')}</p>}
+        {isProduction && to === undefined && !isRejected && <p className="dim">{say('undoConfirmText')}</p>}
         {isProtected && <p className="dim">{say('approvalRollback')}</p>}
         {[...new Set(undone.map(({ app }) => app))].map((app) => (
           <RolloutNotes
@@ -171,7 +182,7 @@ function RollbackDialog({ request, name, isProduction, confirm, onClose }: Dialo
         ))}
         <DependentRequests env={env} released={undone} />
         {check.isPending && <Skeleton rows={2} />}
-        <Failure error={check.error} />
+        <Failure error={needsChoice ? null : check.error} />
         {check.data !== undefined && <OutcomeChanges {...check.data} />}
         {isBlocked && <PreflightPanel query={check} hasInstances {...{ options, setOptions }} />}
         <div className="row">
@@ -180,8 +191,8 @@ function RollbackDialog({ request, name, isProduction, confirm, onClose }: Dialo
           </button>
           <WriteButton
             className="button primary"
-            disabled={preflight === undefined || cannotReturn}
-            onClick={() => confirm(preflight)}
+            disabled={preflight === undefined || !isReady}
+            onClick={() => confirm({ preflight, secrets: choice })}
           >
             {say(isBlocked ? 'preflightRollBackAnyway' : action)}
           </WriteButton>

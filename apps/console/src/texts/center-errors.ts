@@ -28,8 +28,8 @@ const messages: Readonly<Record<string, string>> = {
     '{name} 在你检查之后有了新的发布，本次未发布。请重新检查。',
   'the current release of {name} is {current}, not {seen}; nothing was changed; review it again':
     '{name} 的当前版本是 {current}，而不是 {seen}，未做任何更改。请重新检查。',
-  'release {number} of {name} has already been rolled back automatically; …':
-    '{name} 的版本 {number} 已被自动回滚，未做任何更改。如需回到这个失败的版本，请在历史中选择它。',
+  'release {number} of {name} has already been rolled back by release {by}, and this rollback would bring it back; …':
+    '{name} 的版本 {number} 已被版本 {by} 回滚，再次回滚会使它重新生效，未做任何更改。如确有需要，请在历史中选择该版本。',
   '{name} has only one release, so there is nothing to roll back to; release corrected values instead':
     '{name} 只有一个版本，无法回滚。请发布修正后的值。',
   'no changes in {name}: there is nothing to release': '{name} 没有可发布的修改。',
@@ -63,6 +63,8 @@ const messages: Readonly<Record<string, string>> = {
   'the instance {name} went missing after it began to check these values':
     '实例 {name} 在开始检查这些值之后失联',
   '{path}: the newest build declares the type {type}': '{path}：最新构建声明的类型是 {type}',
+  '{path}: nothing reads this new key; did you mean {intended}?':
+    '{path}：没有应用读取这个新配置项，是否应为 {intended}？',
   "root has not allowed emergency restores in '{env}'": 'root 未允许在 {env} 中紧急恢复',
   'an emergency restore needs the role releaser for all of {place}': '需要整个 {place} 的 releaser 角色',
   'an emergency restore cannot bring back an older secret': '紧急恢复不能恢复旧的密文',
@@ -92,6 +94,9 @@ const summaries: Readonly<Record<FailureCode, string> & Partial<Record<FailureRe
   deleted: '对象已被删除',
   'in-use': '对象仍在使用中，未删除',
   'aborted-changes': '草稿中只有已中止灰度的变更，未发布',
+  'other-authors': '草稿中还有其他作者的变更，未发布。请先检查这些变更',
+  redo: '此操作会恢复已被撤销的版本，未做任何更改。如确有需要，请在历史中选择该版本',
+  'secrets-differ': '目标版本的密文与当前不同，未做任何更改。请选择保留还是恢复密文',
   'preflight-rejected': '预检未通过，未发布。请修正配置，或填写原因后忽略预检',
   'preflight-unacknowledged': '其他应用未通过预检，未发布。请修正配置，或确认接受该结果',
   'no-master-key': '配置中心缺少主密钥，无法处理密文',

@@ -32,8 +32,8 @@ export const preflightEn = {
     'Correct the values, or give a reason to release them anyway. The audit log records it.',
   preflightOverride: 'Reason for overriding preflight',
   enforcePreflight: 'Enforce preflight',
-  enforcePreflightWarning:
-    'Rejected releases are also blocked in the CLI and API. A pipeline that runs “rollback” after any failure would undo the previous release: use “release --rollback-on-failure” instead.',
+  enforcePreflightHint:
+    'Also blocks a release if instances do not respond, and an undo or emergency restore that they reject.',
   'action_preflight-overridden': 'Overrode preflight for {{name}}',
   'action_preflight-acknowledged': 'Acknowledged the rejection of {{name}} by another app',
   'action_preflight-connected': 'Let an instance connect with the new values of {{name}}',
@@ -47,7 +47,7 @@ export const preflightEn = {
   'preflightResource_other-app': 'The resource {{name}} does not try values from another app.',
   preflightResource_timeout: 'The resource {{name}} was not checked: the attempt timed out.',
   'preflightResource_no-response': 'The resource {{name}} was not checked: the instance did not respond.',
-  preflightDeclared: 'declared types of a build that is not running',
+  preflightDeclared: 'declared keys',
   preflightRequired: 'This environment enforces preflight, so a missing response blocks the release.',
   preflightSilentHint:
     'Check again when the instances respond, or give a reason to release anyway. The audit log records it.',
@@ -85,8 +85,7 @@ export const preflightZh: Readonly<Record<keyof typeof preflightEn, string>> = {
   preflightOverrideHint: '请修正配置值，或填写强制发布的原因。原因会记入审计日志。',
   preflightOverride: '跳过预检的原因',
   enforcePreflight: '强制预检',
-  enforcePreflightWarning:
-    '被拒绝的发布在 CLI 和 API 中也会被阻止。失败后一律执行“rollback”的流水线会撤销上一次发布，请改用“release --rollback-on-failure”。',
+  enforcePreflightHint: '实例没有响应时也会阻止发布；被实例拒绝的回滚和紧急恢复同样会被阻止。',
   'action_preflight-overridden': '跳过了 {{name}} 的预检',
   'action_preflight-acknowledged': '确认了其他应用对 {{name}} 的拒绝',
   'action_preflight-connected': '让实例用 {{name}} 的新值尝试连接',
@@ -98,7 +97,7 @@ export const preflightZh: Readonly<Record<keyof typeof preflightEn, string>> = {
   'preflightResource_other-app': '资源 {{name}} 不会尝试来自其他应用的值。',
   preflightResource_timeout: '资源 {{name}} 未检查：连接超时。',
   'preflightResource_no-response': '资源 {{name}} 未检查：实例没有响应。',
-  preflightDeclared: '未运行的构建所声明的类型',
+  preflightDeclared: '声明的配置项',
   preflightRequired: '此环境强制预检，没有响应也会阻止发布。',
   preflightSilentHint: '请在实例恢复响应后重新检查，或填写强制发布的原因。原因会记入审计日志。',
   preflightAcknowledgeSilence: '即使 {{app}} 没有响应也发布',

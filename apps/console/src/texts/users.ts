@@ -73,6 +73,11 @@ export const usersEn = {
   redoConfirmText:
     'Release {{number}} of {{name}} was rolled back by release {{by}} ({{time}}). If you continue, the values of release {{number}} become current again.',
   redoConfirm: 'Release again',
+  rollbackSecrets: 'Secrets',
+  rollbackSecretsDiffer:
+    'Release {{number}} has other secrets than the current release, and those may have been revoked.',
+  rollbackSecrets_keep: 'Keep the current secrets',
+  rollbackSecrets_restore: 'Restore the earlier secrets',
   undoRestoresSecrets:
     'This restores an earlier value of {{paths}}. A replaced secret may have been revoked, so check that it is still valid.',
   undoConfirmTitle: 'Roll back {{name}} in {{env}}?',
@@ -168,6 +173,10 @@ export const usersZh: Readonly<Record<keyof typeof usersEn, string>> = {
   redoConfirmText:
     '{{name}} 的版本 {{number}} 已被版本 {{by}} 回滚（{{time}}）。继续操作会使版本 {{number}} 的值再次生效。',
   redoConfirm: '重新发布',
+  rollbackSecrets: '密文',
+  rollbackSecretsDiffer: '版本 {{number}} 的密文与当前版本不同，它们可能已被吊销。',
+  rollbackSecrets_keep: '保留当前密文',
+  rollbackSecrets_restore: '恢复旧的密文',
   undoRestoresSecrets: '此操作会恢复 {{paths}} 的旧值。被替换的密文可能已被吊销，请确认它仍然有效。',
   undoConfirmTitle: '回滚 {{env}} 环境的 {{name}}？',
   undoConfirmText: '这是生产环境，运行中的实例会立即收到上一个版本，校验通过后即应用。',

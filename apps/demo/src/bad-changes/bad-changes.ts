@@ -59,7 +59,7 @@ export class BadChanges {
   private async wrongType(): Promise<void> {
     print('\n1. A wrong type');
     await this.config('set shop/billing retry.max=seven');
-    await this.config('release shop/billing --check');
+    await this.config('release shop/billing');
     print(`=> It reached ${this.reached('retry.max', '3')} of ${pods.length} instances.`);
     await this.discardDraft();
   }

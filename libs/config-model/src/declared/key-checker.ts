@@ -6,7 +6,7 @@ import { type DeclaredKey, type DeclaredNamespace, type DeclaredType } from './d
 import { keyUse } from './key-use.js';
 import { PathPatterns } from './path-patterns.js';
 
-/** A value that does not match the declared keys. It never blocks a release, and never contains the value. */
+/** A value that does not match the declared keys. It never contains the value. */
 export interface KeyWarning {
   readonly path: string;
   /** `not-permitted`: the applications read their keys as environment variables, and none of them permits this one. */

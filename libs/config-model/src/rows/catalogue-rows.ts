@@ -19,7 +19,7 @@ export interface EnvRow extends Made {
   /** Lists are sorted by this number, then by name. */
   readonly order: number;
   readonly production: boolean;
-  /** True when a rejection in preflight blocks every release. */
+  /** True when silence in preflight blocks a release too. */
   readonly enforcePreflight?: boolean;
   readonly description?: string;
 }

@@ -11,6 +11,7 @@ import { Injectable } from '@nestjs/common';
 import { DeclaredSecrets } from '../../fleet/declared/declared-secrets.js';
 import { VerdictRows } from '../../fleet/verdict/verdict-rows.js';
 import { Changes } from '../../pipeline/changes/changes.js';
+import { ReleaseChains } from '../../pipeline/changes/release-chains.js';
 import { isUnapproved, Protections } from '../../pipeline/protection/protections.js';
 import { type Principal } from '../../platform/access/principal.js';
 import { readNamespace, readRelease, releasesPrefix } from '../../platform/namespace/stored-namespace.js';
@@ -41,6 +42,7 @@ export class HistoryService {
   constructor(
     private readonly client: StoreClient,
     private readonly digests: ReleaseDigests,
+    private readonly chains: ReleaseChains,
     private readonly changes: Changes,
     private readonly protections: Protections,
     private readonly verdicts: VerdictRows,
@@ -132,8 +134,10 @@ export class HistoryService {
     // The row of a large release is created before it becomes current.
     const revision =
       entry === null ? undefined : number === current?.row.release ? current.revision : entry.createRevision;
+    const undo = await this.chains.undoOf(id, release.basedOn, release);
     return {
       ...summaryOf(id, release, current?.row.release),
+      ...(undo !== undefined && { isUndo: true }),
       format: release.format,
       content: release.content,
       ...(await this.changesOf(id, former, release)),

@@ -13,14 +13,23 @@ import {
   formatRef,
   type KeyWarning,
   mergeKeys,
+  type Misspelling,
+  misspellingsIn,
   type NamespaceId,
+  plainPath,
+  valuesOf,
 } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { type Principal } from '../../platform/access/principal.js';
 import { Instances } from '../instance/instances.js';
 import { refOf } from '../instance/report-messages.js';
 import { type Report } from '../instance/taken-releases.js';
-import { type StoredNamespace } from '../../platform/namespace/stored-namespace.js';
+import {
+  currentVersion,
+  readNamespace,
+  type StoredNamespace,
+} from '../../platform/namespace/stored-namespace.js';
+import { StoreClient } from '../../platform/runtime/runtime.js';
 import { LiveRows } from '../../platform/store/live-rows.js';
 import { buildKey } from './build-retention.js';
 import { DeclaredBuilds } from './declared-builds.js';
@@ -32,10 +41,13 @@ const otherAppsMax = 10;
 const readersMax = 20;
 const unknownReader: DeclaredNamespace = { keys: [], isOpen: true };
 
+type Viewer = Pick<Principal, 'check' | 'may'>;
+
 /** The keys that applications read from a namespace. */
 @Injectable()
 export class DeclaredService {
   constructor(
+    private readonly client: StoreClient,
     private readonly rows: LiveRows,
     private readonly instances: Instances,
     private readonly builds: DeclaredBuilds,
@@ -43,7 +55,7 @@ export class DeclaredService {
   ) {}
 
   /** Combines the owning app's retained builds with those of other running readers that the caller can view. */
-  async keys(principal: Principal, id: NamespaceId): Promise<DeclaredKeys> {
+  async keys(principal: Viewer, id: NamespaceId): Promise<DeclaredKeys> {
     principal.check('viewer', [id]);
     const readers = await this.instances.readers(id.env, [id]);
     const others = [...new Set(readers.map((reader) => reader.id.app))].filter((app) => app !== id.app);
@@ -80,8 +92,22 @@ export class DeclaredService {
     return warningsFor(declared, current, after);
   }
 
+  /** The keys that a release adds, and that are misspellings of declared ones. */
+  async misspellings(
+    principal: Viewer,
+    id: NamespaceId,
+    after: DocumentText,
+  ): Promise<readonly Misspelling[]> {
+    const declared = await this.keys(principal, id);
+    if (declared.keys.length === 0 && declared.variables === undefined) return [];
+    const current = currentVersion(await readNamespace(this.client, id));
+    const released = new Set((current && valuesOf(current))?.keys().map(plainPath));
+    const added = [...(valuesOf(after)?.keys() ?? [])].filter((path) => !released.has(plainPath(path)));
+    return misspellingsIn(declared, added);
+  }
+
   private async readBy(
-    principal: Principal,
+    principal: Viewer,
     id: NamespaceId,
     app: string,
     readers: readonly Report[],
@@ -129,7 +155,7 @@ export class DeclaredService {
 
   /** Classifies a declared namespace. Its classes read `id` when it is `id` or extends it. */
   private async accessTo(
-    principal: Principal,
+    principal: Viewer,
     id: NamespaceId,
   ): Promise<(name: string) => 'viewable' | 'hidden' | 'unrelated'> {
     const { entries } = await this.rows.view('config');

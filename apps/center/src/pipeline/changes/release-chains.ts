@@ -4,7 +4,8 @@ import { Injectable } from '@nestjs/common';
 import { releasesPrefix } from '../../platform/namespace/stored-namespace.js';
 import { StoreClient } from '../../platform/runtime/runtime.js';
 import { ReleaseChain } from './release-chain.js';
-import { ReleaseDigests } from './release-digests.js';
+import { ReleaseDigests, type ReleaseHead } from './release-digests.js';
+import { isReturn, UndoneReleases } from './undone-releases.js';
 
 /** Reads the retained releases of a namespace. It does not authorize. */
 @Injectable()
@@ -13,6 +14,18 @@ export class ReleaseChains {
     private readonly client: StoreClient,
     private readonly digests: ReleaseDigests,
   ) {}
+
+  /**
+   * The rollback or restore that has undone a release, as far as the history up to `latest` shows. The undo of an
+   * ordinary release reads nothing, because it must not wait.
+   */
+  async undoOf(id: NamespaceId, number: bigint, latest: ReleaseHead): Promise<ReleaseHead | undefined> {
+    if (number === latest.basedOn && !isReturn(latest)) return undefined;
+    const earlier = (await this.read(id)).releases.flatMap(({ head }) =>
+      head.number < latest.number ? head : [],
+    );
+    return new UndoneReleases([...earlier, latest]).undoOf(number);
+  }
 
   async read(id: NamespaceId): Promise<ReleaseChain> {
     const { results } = await this.client.kv

@@ -8,8 +8,9 @@ import { Instances } from '../../fleet/instance/instances.js';
 import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
 import { after } from '../../platform/runtime/timing.js';
 import { decodeReport } from '../../platform/store/instance-reports.js';
+import { isCompacted } from '../../platform/store/store-errors.js';
 import { StoreWriter } from '../../platform/store/store-writer.js';
-import { type GroupTarget, type InstanceGroup, targetOf } from './instance-groups.js';
+import { type GroupTarget, type InstanceGroup, isHealthy, targetOf } from './instance-groups.js';
 import { readRow } from './open-check.js';
 
 /** For each app and environment, in addition to one for each group. */
@@ -94,6 +95,18 @@ export class BegunChecks {
     if (report !== undefined) return report.row.stopping === true ? 'stopped' : targetOf(report);
     // Without the history, nothing shows that the candidate is safe for another instance.
     return (await firstValueFrom(merge(this.ending$(note), after(this.clock, historyMs)))) ?? 'missing';
+  }
+
+  /** Whether the note's process was healthy when it began. True if the store has compacted that report. */
+  async wasHealthy({ app, instance, modRevision: revision }: Note): Promise<boolean> {
+    try {
+      const entry = await this.client.kv.get(instanceKey({ ...app, instance }), { revision });
+      const row = entry === null ? undefined : readRow(decodeReport, entry.value);
+      return row === undefined || isHealthy(row);
+    } catch (error) {
+      if (isCompacted(error)) return true;
+      throw error;
+    }
   }
 
   /** Emits when the note's process has ended, also if that was in the past. */

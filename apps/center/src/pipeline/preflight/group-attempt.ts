@@ -15,8 +15,6 @@ const dryRunNoteMs = 3_000;
 
 export interface AttemptOptions {
   readonly waitMs: number;
-  /** The shorter wait for a group of one instance, unless that has sent a provisional verdict. */
-  readonly loneWaitMs?: number;
   /** The further wait for the report of a silent instance to end. */
   readonly endingWaitMs: number;
   readonly isDryRun: boolean;
@@ -35,14 +33,15 @@ export interface AttemptContext extends AttemptOptions {
 
 export type GroupResponse =
   | { readonly kind: 'verdict'; readonly target: GroupTarget; readonly verdict: VerdictRow }
-  | { readonly kind: 'silent'; readonly begunBy?: string }
+  /** `isRemembered`: the instance went missing, but was failing before the check. */
+  | { readonly kind: 'silent'; readonly begunBy?: string; readonly isRemembered?: true }
   | { readonly kind: 'ended'; readonly begunBy: string };
 
 /**
  * Gets one group's response to a candidate.
  *
  * Invariants: one instance has the check at a time. While the group has a note, only the note's process gets the check,
- * and none does after that process has gone missing.
+ * and none does after that process has gone missing. If it was already failing, that holds only for dry runs.
  */
 export class GroupAttempt {
   private readonly noteIds: ReturnType<typeof noteIdsOf>;
@@ -62,12 +61,15 @@ export class GroupAttempt {
 
   /** @param notes those of the app. */
   async run(notes: readonly Note[]): Promise<GroupResponse> {
-    const { begun, request, isRepeated } = this.context;
+    const { begun, request, isDryRun, isRepeated } = this.context;
     const prefix = checkNotesPrefix(request) + this.noteIds.ofBuild;
     let first: GroupTarget | undefined;
     for (const note of notes.filter(({ key }) => key.startsWith(prefix))) {
       const found = await begun.processOf(note);
-      if (found === 'missing' && !isRepeated) return { kind: 'ended', begunBy: note.instance };
+      if (found === 'missing' && !isRepeated) {
+        const response = await this.responseOfMissing(note);
+        if (response.kind === 'ended' || isDryRun) return response;
+      }
       if (typeof found === 'string') await begun.remove(note);
       else if (note.key === this.noteKey) first = found;
     }
@@ -78,7 +80,7 @@ export class GroupAttempt {
 
   /** Returns the instance that had the check last. */
   private async askInTurn(first: GroupTarget | undefined): Promise<GroupTarget | undefined> {
-    const timer = this.deadline$().subscribe(() => this.isOverdue.next(true));
+    const timer = after(this.context.clock, this.context.waitMs).subscribe(() => this.isOverdue.next(true));
     try {
       let target = first ?? this.untried[0];
       while (target !== undefined) {
@@ -90,13 +92,6 @@ export class GroupAttempt {
     } finally {
       timer.unsubscribe();
     }
-  }
-
-  private deadline$(): Observable<unknown> {
-    const { clock, check, waitMs, loneWaitMs = waitMs } = this.context;
-    const { targets } = this.group;
-    const isLoneAndSilent = (): boolean => targets.length === 1 && !check.verdicts.has(targets[0]!.name);
-    return merge(after(clock, waitMs), after(clock, loneWaitMs).pipe(filter(isLoneAndSilent)));
   }
 
   /** Returns the next instance if it has withdrawn the check from this one. */
@@ -145,8 +140,17 @@ export class GroupAttempt {
       const limit$ = merge(check.response$(target), begun.ending$(note), after(clock, endingWaitMs));
       await exchange.ping(request, [{ name: note.instance, instanceId: note.instanceId }], limit$);
     }
-    const kind = (await begun.processOf(note)) === 'missing' ? 'ended' : 'silent';
-    return this.verdictOf(target) ?? { kind, begunBy: note.instance };
+    const isMissing = (await begun.processOf(note)) === 'missing';
+    const silence = { kind: 'silent', begunBy: note.instance } as const;
+    return this.verdictOf(target) ?? (isMissing ? this.responseOfMissing(note) : silence);
+  }
+
+  /** A failing instance may have crashed anyway, and must not block the release that repairs it. */
+  private async responseOfMissing(note: Note): Promise<GroupResponse> {
+    const begunBy = note.instance;
+    return (await this.context.begun.wasHealthy(note))
+      ? { kind: 'ended', begunBy }
+      : { kind: 'silent', begunBy, isRemembered: true };
   }
 
   private note(): Promise<Note | undefined> {

@@ -24,8 +24,8 @@ const otherBytesMax = 32 * 1024 * 1024;
 const shortWaitMs = 2_000;
 const longWaitMs = 5_000;
 
-/** `advisory`: nothing blocks. `blocking`: rejections do. `enforced`: silence does too. `undo`: it must not wait. */
-export type CheckMode = 'advisory' | 'blocking' | 'enforced' | 'undo';
+/** `blocking`: rejections block. `enforced`: silence does too. `urgent`: an undo or emergency restore, which must not wait. */
+export type CheckMode = 'blocking' | 'enforced' | 'urgent';
 
 interface AppCheck {
   readonly app: string;
@@ -84,7 +84,7 @@ export class GroupChecks {
         }),
       );
       results.push(...(await Promise.all(wave)).flat());
-      if (mode === 'undo' || this.clock.wall() > lastWaveAt) budget.bytes = -1;
+      if (mode === 'urgent' || this.clock.wall() > lastWaveAt) budget.bytes = -1;
     }
     return results;
   }
@@ -142,11 +142,7 @@ export class GroupChecks {
     )?.map(encodeCandidate);
     if (candidates === undefined) return 'not-shared';
     if (budget !== undefined && (budget.bytes -= byteLength(candidates.join(''))) < 0) return 'limit';
-    const revisions = pinReleases(
-      candidate,
-      mode === 'advisory' ? [] : reports,
-      await this.rows.view('config'),
-    );
+    const revisions = pinReleases(candidate, reports, await this.rows.view('config'));
     const request = { env, app, candidates, revisions };
     return { request, byGroup: await this.checks.run(request, capable, options) };
   }
@@ -160,11 +156,10 @@ export class GroupChecks {
 /** @param spareMs the time until the last wave must begin. */
 function optionsOf({ preflight }: Proposal, mode: CheckMode, spareMs: number): AttemptOptions {
   const isDryRun = preflight?.isDryRun === true;
-  const canWait = mode === 'blocking' || mode === 'enforced';
+  const isUrgent = mode === 'urgent';
   return {
-    waitMs: mode === 'undo' ? shortWaitMs : longWaitMs,
-    loneWaitMs: canWait ? longWaitMs : shortWaitMs,
-    endingWaitMs: canWait ? Math.min(reportEndMs, spareMs) : 0,
+    waitMs: isUrgent ? shortWaitMs : longWaitMs,
+    endingWaitMs: isUrgent ? 0 : Math.min(reportEndMs, spareMs),
     isDryRun,
     isRepeated: isDryRun && preflight.again === true,
   };

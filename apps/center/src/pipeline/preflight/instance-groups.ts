@@ -1,5 +1,6 @@
-import { type InstanceRow, preflightCapability } from '@conclave/config-model';
+import { type InstanceRow, isFailing, preflightCapability } from '@conclave/config-model';
 import { type Report } from '../../fleet/instance/taken-releases.js';
+import { failedNames } from '../../fleet/instance/troubles.js';
 import { type CheckTarget } from './open-check.js';
 
 export interface GroupTarget extends CheckTarget {
@@ -73,10 +74,22 @@ function isGray(report: Report): boolean {
   return grayNames(report).length > 0;
 }
 
-/** A canary validates with values that a new instance does not get. During a deployment, the oldest instances stop. */
+/** True unless the instance reports a failed health check, or a failure with its release. */
+export function isHealthy(row: InstanceRow): boolean {
+  return !isFailing(row.health) && failedNames(row).length === 0;
+}
+
+/**
+ * A canary validates with values that a new instance does not get. Only the crash of a healthy instance is evidence
+ * against the values. During a deployment, the oldest instances stop.
+ */
 function bestFirst(members: readonly Report[]): readonly Report[] {
-  const newest = [...members].sort((a, b) => (b.row.startedAt ?? 0) - (a.row.startedAt ?? 0));
-  return [...newest.filter((each) => !isGray(each)), ...newest.filter(isGray)];
+  const ranked = members.map((report) => ({
+    report,
+    rank: 2 * Number(isGray(report)) + Number(!isHealthy(report.row)),
+    startedAt: report.row.startedAt ?? 0,
+  }));
+  return ranked.sort((a, b) => a.rank - b.rank || b.startedAt - a.startedAt).map(({ report }) => report);
 }
 
 export function targetOf({ id, row }: Report): GroupTarget {

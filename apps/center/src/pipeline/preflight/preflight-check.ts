@@ -2,6 +2,7 @@ import { isBlocking, type PreflightGroup } from '@conclave/center-api';
 import { decodeEnv, envKey, formatRef, type NamespaceRef } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { DeclaredTypes } from '../../fleet/declared/declared-types.js';
+import { DeclaredService } from '../../fleet/declared/declared.service.js';
 import { Instances, type ReaderReport } from '../../fleet/instance/instances.js';
 import { type AuditEvent } from '../../platform/audit-log/audit-events.js';
 import { StoreWriter } from '../../platform/store/store-writer.js';
@@ -13,10 +14,16 @@ import { HiddenApps } from './hidden-apps.js';
 import { blockedError, isSilent, openObstacles, stateOf } from './preflight-result.js';
 import { ResourceChecks, type UntriedReason } from './resource-checks.js';
 
-/**
- * The pipeline step in which running instances validate a proposal. The pipeline has authorized the caller.
- * `Proposal.preflight` selects whether rejections block.
- */
+/** What preflight does with one proposal. */
+interface Rules {
+  /** Silence blocks too. */
+  readonly isEnforced: boolean;
+  /** False only for an emergency restore, which cannot override a rejection. */
+  readonly blocks: boolean;
+  readonly triesResources: boolean;
+}
+
+/** The pipeline step in which running instances validate a proposal. The pipeline has authorized the caller. */
 @Injectable()
 export class PreflightCheck {
   /** The rejections that a caller has accepted, until the audit log has them. */
@@ -24,7 +31,7 @@ export class PreflightCheck {
   /** The results that list resources, before any has been tried. */
   private readonly checked = new WeakMap<
     Candidate,
-    { readonly groups: readonly PreflightGroup[]; readonly isRequired: boolean }
+    { readonly groups: readonly PreflightGroup[]; readonly rules: Rules }
   >();
 
   constructor(
@@ -32,6 +39,7 @@ export class PreflightCheck {
     private readonly checks: GroupChecks,
     private readonly resources: ResourceChecks,
     private readonly types: DeclaredTypes,
+    private readonly declared: DeclaredService,
     private readonly writer: StoreWriter,
   ) {}
 
@@ -40,19 +48,17 @@ export class PreflightCheck {
     const { proposal } = candidate;
     const { kind, isUndo, preflight = {} } = proposal;
     if (kind === 'trial') return;
-    const isRequired = await isEnforced(candidate);
-    const groups = await (isUndo === true
-      ? this.ofUndo(candidate, isRequired)
-      : this.ofChange(candidate, isRequired));
+    const rules = await rulesOf(candidate);
+    const groups = await (isUndo === true ? this.ofUndo(candidate, rules) : this.ofChange(candidate, rules));
     if (groups === undefined) return;
     const hasResources = groups.some((group) => this.resources.isOffered(group));
-    if (!hasResources) return this.conclude(candidate, groups, isRequired);
-    this.checked.set(candidate, { groups, isRequired });
-    const untried = await whyUntried(candidate, preflight.block === true || isRequired);
+    if (!hasResources) return this.conclude(candidate, groups, rules);
+    this.checked.set(candidate, { groups, rules });
+    const untried = await whyUntried(candidate, rules);
     const isObstructed = openObstacles(proposal, groups).length > 0;
     if (untried === undefined && preflight.isDryRun === true && !isObstructed) return this.connect(candidate);
     const listed = groups.map((group) => this.resources.untried(proposal, group, untried ?? 'not-requested'));
-    this.conclude(candidate, listed, isRequired);
+    this.conclude(candidate, listed, rules);
   }
 
   /**
@@ -62,10 +68,9 @@ export class PreflightCheck {
    * @throws like {@link check}.
    */
   async connectIfCleared(candidate: Candidate, { approval }: Clearance): Promise<void> {
-    const { kind, isUndo, restore, preflight } = candidate.proposal;
-    const checked = this.checked.get(candidate);
-    const blocks = checked !== undefined && (preflight?.block === true || checked.isRequired);
-    if (!blocks || kind === 'promotion' || isUndo === true || restore?.emergency !== undefined) return;
+    const { kind, isUndo, restore } = candidate.proposal;
+    if (this.checked.get(candidate)?.rules.triesResources !== true) return;
+    if (kind === 'promotion' || isUndo === true || restore?.emergency !== undefined) return;
     if (approval?.request !== undefined || (await mayReleaseAlone(candidate))) await this.connect(candidate);
   }
 
@@ -90,19 +95,19 @@ export class PreflightCheck {
     const groups = await Promise.all(
       checked.groups.map((group) => this.resources.tried(candidate.proposal, group)),
     );
-    this.conclude(candidate, groups, checked.isRequired);
+    this.conclude(candidate, groups, checked.rules);
   }
 
-  private conclude(candidate: Candidate, groups: readonly PreflightGroup[], isRequired: boolean): void {
+  private conclude(candidate: Candidate, groups: readonly PreflightGroup[], rules: Rules): void {
     const { proposal } = candidate;
     const { caller, env, preflight = {} } = proposal;
     const hidden = new HiddenApps(caller, env);
     const open = openObstacles(proposal, groups);
-    const isBlocked = open.length > 0 && (preflight.block === true || isRequired);
+    const isBlocked = open.length > 0 && rules.blocks;
     candidate.preflight = {
       state: stateOf(groups),
       isBlocked,
-      ...(isRequired && { isEnforced: true }),
+      ...(rules.isEnforced && { isEnforced: true }),
       groups,
     };
     preflight.onResult?.({ ...candidate.preflight, groups: hidden.inGroups(groups) }, groups);
@@ -113,46 +118,68 @@ export class PreflightCheck {
     );
   }
 
-  private async ofChange(candidate: Candidate, isRequired: boolean): Promise<readonly PreflightGroup[]> {
-    const { env, documents, preflight } = candidate.proposal;
+  private async ofChange(candidate: Candidate, rules: Rules): Promise<readonly PreflightGroup[]> {
+    const { env, documents } = candidate.proposal;
     const readers = await this.instances.readers(
       env,
       documents.map(({ id }) => id),
     );
-    if (!isRequired)
-      return this.checks.run(candidate, readers, preflight?.block === true ? 'blocking' : 'advisory');
+    const misspelled = await this.misspelledKeys(candidate.proposal);
+    if (!rules.isEnforced)
+      return [
+        ...misspelled,
+        ...(await this.checks.run(candidate, readers, rules.blocks ? 'blocking' : 'urgent')),
+      ];
     const groups = await this.checks.run(candidate, readers, 'enforced');
     const unchecked = documents.filter(({ id }) => !readers.some((reader) => hasChecked(groups, reader, id)));
     const conflicts = await Promise.all(unchecked.map((document) => this.typeConflicts(document)));
-    return [...conflicts.flat(), ...groups];
+    return [...misspelled, ...conflicts.flat(), ...groups];
   }
 
   /** Undefined during an incident, when an undo must not wait. Another team's silence neither blocks nor exempts it. */
   private async ofUndo(
     candidate: Candidate,
-    isRequired: boolean,
+    { isEnforced }: Rules,
   ): Promise<readonly PreflightGroup[] | undefined> {
-    if (!isRequired) return undefined;
+    if (!isEnforced) return undefined;
     const { env, documents } = candidate.proposal;
     const ids = documents.map(({ id }) => id);
     const readers = await this.instances.readers(env, ids);
     const untroubled = await Promise.all(readers.map((reader) => this.instances.isUntroubled(reader)));
     if (untroubled.includes(false)) return undefined;
-    const groups = await this.checks.run(candidate, readers, 'undo');
+    const groups = await this.checks.run(candidate, readers, 'urgent');
     return groups.some((group) => isSilent(group) && !group.isOtherApp) ? undefined : groups;
   }
 
   /** A job that is not running cannot validate anything, but its build has declared the types that it needs. */
   private async typeConflicts(document: DocumentToRelease): Promise<readonly PreflightGroup[]> {
     const { id } = document;
-    const violations = (await this.types.conflicts(id, document)).map(({ path, expected }) => ({
-      namespace: formatRef(id),
-      message: `${path}: the newest build declares the type ${expected}`,
-      isNew: true,
-    }));
-    if (violations.length === 0) return [];
-    return [{ app: id.app, isOtherApp: false, instances: 0, state: 'rejected', checkedBy: [], violations }];
+    const conflicts = await this.types.conflicts(id, document);
+    return declaredRejection(
+      id,
+      conflicts.map(({ path, expected }) => `${path}: the newest build declares the type ${expected}`),
+    );
   }
+
+  /** Instances accept a misspelled key, because they ignore it. Only a draft can introduce one. */
+  private async misspelledKeys({ kind, caller, documents }: Proposal): Promise<readonly PreflightGroup[]> {
+    if (kind !== 'release' && kind !== 'rollout') return [];
+    const groups = documents.map(async (document) => {
+      const found = await this.declared.misspellings(caller, document.id, document);
+      return declaredRejection(
+        document.id,
+        found.map(({ path, intended }) => `${path}: nothing reads this new key; did you mean ${intended}?`),
+      );
+    });
+    return (await Promise.all(groups)).flat();
+  }
+}
+
+/** A group without instances, for violations of an app's declared keys. There is none without messages. */
+function declaredRejection(id: NamespaceRef, messages: readonly string[]): readonly PreflightGroup[] {
+  if (messages.length === 0) return [];
+  const violations = messages.map((message) => ({ namespace: formatRef(id), message, isNew: true }));
+  return [{ app: id.app, isOtherApp: false, instances: 0, state: 'rejected', checkedBy: [], violations }];
 }
 
 /** True when this instance of the namespace's app has validated the proposal. */
@@ -172,9 +199,12 @@ function hasChecked(
 }
 
 /** Undefined when a dry run may try resources. */
-async function whyUntried(candidate: Candidate, blocks: boolean): Promise<UntriedReason | undefined> {
+async function whyUntried(
+  candidate: Candidate,
+  { triesResources }: Rules,
+): Promise<UntriedReason | undefined> {
   const { isUndo, preflight } = candidate.proposal;
-  if (isUndo === true || (!blocks && preflight?.connect !== true)) return 'not-requested';
+  if (isUndo === true || (!triesResources && preflight?.connect !== true)) return 'not-requested';
   if (!(await mayReleaseAlone(candidate))) return 'not-permitted';
   return preflight?.connect === true ? undefined : 'not-requested';
 }
@@ -185,7 +215,14 @@ async function mayReleaseAlone({ proposal: { caller, env, documents }, reads }: 
   );
 }
 
-async function isEnforced({ reads, proposal }: Candidate): Promise<boolean> {
-  const entry = await reads.get(envKey(proposal.env));
-  return entry !== null && decodeEnv(entry.text).enforcePreflight === true;
+async function rulesOf({ reads, proposal: { env, preflight, restore } }: Candidate): Promise<Rules> {
+  const entry = await reads.get(envKey(env));
+  const row = entry === null ? undefined : decodeEnv(entry.text);
+  const isEnforced = row?.enforcePreflight === true;
+  const isRequested = isEnforced || preflight?.block === true;
+  return {
+    isEnforced,
+    blocks: isRequested || restore?.emergency === undefined,
+    triesResources: isRequested || row?.production === true,
+  };
 }

@@ -41,8 +41,8 @@ export function findingsOf(response: GroupResponse | NotCheckedReason): Findings
   if (typeof response === 'string')
     return { state: 'not-checked', reason: response, checkedBy: [], violations: [] };
   if (response.kind === 'silent') {
-    const { begunBy } = response;
-    return { ...findingsOf('no-response'), ...(begunBy !== undefined && { begunBy }) };
+    const { kind: _kind, ...begun } = response;
+    return { ...findingsOf('no-response'), ...begun };
   }
   if (response.kind === 'ended') {
     const { begunBy } = response;
@@ -138,7 +138,7 @@ export function blockedError(open: readonly PreflightGroup[]): CenterError {
   const rejections = open.filter(({ state }) => state === 'rejected');
   const isOwn = open.some(({ isOtherApp }) => !isOtherApp);
   const subject = rejections.every(({ instances }) => instances === 0)
-    ? 'the declared types'
+    ? 'the declared keys'
     : 'running instances';
   const [problem, fix, what] =
     rejections.length === 0

@@ -17,7 +17,9 @@ import {
 export const IsAbsentOr = (): PropertyDecorator => ValidateIf((_, value) => value !== undefined);
 
 export class PreflightOptionsDto implements PreflightOptions {
-  @ApiPropertyOptional({ description: 'Reject the request when a running instance rejects the values.' })
+  @ApiPropertyOptional({
+    description: 'Try resources outside production too, and let a rejection block an emergency restore.',
+  })
   @IsAbsentOr()
   @IsBoolean()
   readonly block?: boolean;

@@ -193,10 +193,11 @@ export class ApprovalGate {
       ...terms,
       id,
       state: 'pending',
-      documents: documents.map(({ id: { app, namespace }, restores, without }) => ({
+      documents: documents.map(({ id: { app, namespace }, restores, secrets, without }) => ({
         app,
         namespace,
         restores: restores?.toString(),
+        secrets,
         without,
       })),
       ...(includesAborted ? { includeAborted: true } : {}),

@@ -93,7 +93,8 @@ export async function requestIds(
     const baseRows = await Promise.all(bases.map((base) => reads.get(currentKey({ ...base, env }))));
     const baseRevisions = baseRows.map((entry) => String(entry?.modRevision ?? 0n));
     // A rollback may encrypt values again, differently each time. Its release row never changes.
-    const text = restores === undefined ? plannedContent : String(restores);
+    const restored = document.secrets === 'keep' ? `${restores} with the current secrets` : String(restores);
+    const text = restores === undefined ? plannedContent : restored;
     return JSON.stringify([
       formatRef(id),
       String(seenCurrent),

@@ -59,19 +59,21 @@ export interface Proposal {
   readonly restore?: ProposedRestore;
   /** For a trial. */
   readonly target?: { readonly app: string; readonly instance: string };
-  /** True for a rollback that undoes the latest release. */
+  /** True for a rollback that undoes the latest release, and is no redo. */
   readonly isUndo?: boolean;
-  /** True for an undo of all that is left of a release, unless that release is itself an unapproved undo. */
+  /** True for an undo of all that is left of a release. */
   readonly isFirstUndo?: boolean;
   /** For the approver. */
   readonly comment?: string;
   readonly caller: Releaser;
   readonly env: string;
   readonly documents: readonly DocumentToRelease[];
-  /** Default: a trial skips preflight, and other proposals are blocked only where the environment enforces it. */
+  /** A trial skips preflight. */
   readonly preflight?: PreflightRequest;
   /** The reason for releasing secrets whose key running instances have not reported. */
   readonly allowMissingKeys?: string | undefined;
+  /** Confirms the changes of other authors. */
+  readonly includeOthers?: boolean | undefined;
   readonly policy?: ReleasePolicy | undefined;
   /** The reason for bypassing the environment's automatic rollback. */
   readonly skipRollback?: string | undefined;

@@ -1,4 +1,4 @@
-import { type ReleasePolicy } from '@conclave/center-api';
+import { type ReleasePolicy, type RollbackSecrets } from '@conclave/center-api';
 import { type Comparison } from '@conclave/client';
 import {
   type Actor,
@@ -33,12 +33,16 @@ export interface DocumentToRelease {
   readonly changes?: ChangeNotes;
   /** For a rollback: the release whose content is restored. */
   readonly restores?: bigint;
+  /** For a rollback: the caller's choice, if it has an effect. An approval binds it. */
+  readonly secrets?: RollbackSecrets;
   readonly restore?: ReleaseRow['restore'];
   /** For a restore: the content before values are encrypted again, which differs each time. An approval binds it. */
   readonly plannedContent?: string;
   /** For a draft: the names of its editors, and the changed paths that were left out. */
   readonly editors?: readonly string[];
   readonly without?: readonly string[];
+  /** Set when the caller has named the revision of the draft, and so has seen all of its changes. */
+  readonly isReviewed?: true;
   /** Set when it contains changes that an aborted rollout has returned to the draft. */
   readonly includesAborted?: true;
 }

@@ -30,6 +30,7 @@ import { findByIdPrefix } from '../../platform/dto/id-prefix.js';
 import { currentVersion } from '../../platform/namespace/stored-namespace.js';
 import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
 import { StoreWriter } from '../../platform/store/store-writer.js';
+import { SecretChoices } from '../direct/secret-choices.js';
 import { EmergencyService } from '../restore/emergency.service.js';
 import { RestoreLimits } from '../restore/restore-limits.js';
 import { RestorePlanner } from '../restore/restore-planner.js';
@@ -112,7 +113,7 @@ export class ApprovalService {
     const requests = rows.map(async (stored): Promise<ApprovalRequest> => {
       const row = { ...(await this.gate.current(stored)), preflightResult: undefined };
       if (!isOpen(row)) return row;
-      const change = await requestedChange(this.client, this.planner, row);
+      const change = await this.changeOf(row);
       if (change === undefined) return { ...row, state: 'outdated' };
       const bases = basesOf(
         row,
@@ -166,7 +167,7 @@ export class ApprovalService {
     { row: { preflightResult, ...row }, revision }: StoredRequest,
   ): Promise<ApprovalReview> {
     const { env } = row;
-    const change = await requestedChange(this.client, this.planner, row);
+    const change = await this.changeOf(row);
     if (change === undefined && !isOpen(row)) return { ...row, diffs: [] };
     if (change === undefined)
       return {
@@ -198,6 +199,11 @@ export class ApprovalService {
       ...(preflightResult && { preflightResult: { ...preflightResult, groups } }),
       ...(await this.restoreNotes(principal, row)),
     };
+  }
+
+  private changeOf(row: RequestRow): Promise<readonly RequestedDocument[] | undefined> {
+    const choices = new SecretChoices(this.client, this.changes);
+    return requestedChange(this.client, { planner: this.planner, choices }, row);
   }
 
   private async restoreNotes(

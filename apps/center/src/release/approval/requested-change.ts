@@ -11,6 +11,7 @@ import {
 } from '../../platform/namespace/stored-namespace.js';
 import { type StoreClient } from '../../platform/runtime/runtime.js';
 import { planRelease } from '../direct/planned-release.js';
+import { type SecretChoices } from '../direct/secret-choices.js';
 import { type RestorePlanner } from '../restore/restore-planner.js';
 
 export interface RequestedDocument {
@@ -18,16 +19,21 @@ export interface RequestedDocument {
   readonly document: DocumentToRelease;
 }
 
+export interface Planners {
+  readonly planner: RestorePlanner;
+  readonly choices: SecretChoices;
+}
+
 /** Rebuilds a request's documents from the store. Undefined when they no longer hash to its id. */
 export async function requestedChange(
   client: StoreClient,
-  planner: RestorePlanner,
+  { planner, choices }: Planners,
   row: RequestRow,
 ): Promise<readonly RequestedDocument[] | undefined> {
   try {
     const all = row.restore
       ? (await planner.plan(row.env, row.restore)).changed
-      : await Promise.all(row.documents.map((each) => rebuild(client, row, each)));
+      : await Promise.all(row.documents.map((each) => rebuild(client, choices, row, each)));
     const found = all.filter((each) => each !== undefined);
     const documents = found.map(({ document }) => document);
     return (await requestIds(client.kv, row, documents)).includes(row.id) ? found : undefined;
@@ -77,8 +83,9 @@ export async function outdatedCauses(
 
 async function rebuild(
   client: StoreClient,
+  choices: SecretChoices,
   { env, kind, includeAborted }: RequestRow,
-  { restores, ...name }: ApprovalDocument,
+  { restores, secrets, ...name }: ApprovalDocument,
 ): Promise<RequestedDocument | undefined> {
   if (restores === undefined) {
     const { stored, document } = await planRelease(
@@ -92,8 +99,12 @@ async function rebuild(
   const id = { env, app: name.app, namespace: name.namespace };
   const stored = await readNamespace(client, id);
   const release = await readRelease(client, id, BigInt(restores));
-  if (release === undefined) return undefined;
-  const { format, content, extends: bases, number } = release;
-  const seenCurrent = stored.current?.revision ?? 0n;
-  return { stored, document: { id, format, content, extends: bases, seenCurrent, restores: number } };
+  if (release === undefined || stored.current === undefined) return undefined;
+  const { format, extends: bases, number } = release;
+  const { content } = secrets === 'keep' ? await choices.apply(stored, release, secrets) : release;
+  const seenCurrent = stored.current.revision;
+  return {
+    stored,
+    document: { id, format, content, extends: bases, seenCurrent, restores: number, secrets },
+  };
 }

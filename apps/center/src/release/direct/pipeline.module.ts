@@ -7,6 +7,7 @@ import { PreflightCheck } from '../../pipeline/preflight/preflight-check.js';
 import { PreflightModule } from '../../pipeline/preflight/preflight.module.js';
 import { ApprovalGate } from '../../pipeline/protection/approval-gate.js';
 import { ProtectionModule } from '../../pipeline/protection/protection.module.js';
+import { authorsCheck } from '../../pipeline/publishing/authors-check.js';
 import { type Candidate } from '../../pipeline/publishing/candidate.js';
 import { deletionCheck } from '../../pipeline/publishing/deletion-check.js';
 import { ReleasePipeline } from '../../pipeline/publishing/release-pipeline.js';
@@ -60,6 +61,7 @@ async function keepSecretFlags(declared: DeclaredSecrets, candidate: Candidate):
           // Preflight is the last check, because it sends the documents to instances.
           checks: [
             deletionCheck,
+            authorsCheck,
             (candidate) => keys.check(candidate),
             (candidate) => preflight.check(candidate),
           ],

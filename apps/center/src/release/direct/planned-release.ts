@@ -61,7 +61,10 @@ export async function planRelease(
     const isRedundant = draft.content === content && stored.draft?.row.basedOn !== current.release;
     return { stored, document: undefined, isRedundant };
   }
-  const named = (asked.without ?? []).length === 0 ? {} : { without: [...new Set(asked.without)] };
+  const named = {
+    ...((asked.without ?? []).length > 0 && { without: [...new Set(asked.without)] }),
+    ...(asked.seenDraft !== undefined && ({ isReviewed: true } as const)),
+  };
   const aborted = abortedIn(stored.draft?.row.aborted, current, planned);
   if (aborted === undefined || includesAborted) {
     const marked = aborted === undefined ? {} : ({ includesAborted: true } as const);

@@ -3,6 +3,7 @@ import {
   type CreateRollback,
   type DraftToRelease,
   type Int64,
+  type RollbackSecrets,
 } from '@conclave/center-api';
 import { applyDecorators } from '@nestjs/common';
 import { ApiProperty, ApiPropertyOptional } from '@nestjs/swagger';
@@ -10,6 +11,7 @@ import { Type } from 'class-transformer';
 import {
   IsArray,
   IsBoolean,
+  IsIn,
   IsOptional,
   IsString,
   Matches,
@@ -91,6 +93,11 @@ export class ProposalDto extends DraftsDto {
 
   @IsMissingKeysReason()
   readonly allowMissingKeys?: string;
+
+  @ApiPropertyOptional({ description: 'Release your changes together with those of other authors.' })
+  @IsOptional()
+  @IsBoolean()
+  readonly includeOthers?: boolean;
 }
 
 export class CreateReleaseDto extends ProposalDto implements CreateRelease {
@@ -146,6 +153,14 @@ export class CreateRollbackDto implements CreateRollback {
 
   @IsOptionalInt64('Restore the content of this release. Default: undo the current release, with its group.')
   readonly to?: Int64;
+
+  @ApiPropertyOptional({
+    enum: ['keep', 'restore'],
+    description: 'With `to`: keep the current secrets, or restore those of that release.',
+  })
+  @IsOptional()
+  @IsIn(['keep', 'restore'])
+  readonly secrets?: RollbackSecrets;
 
   @IsOptionalInt64('The release that the caller saw as current.')
   readonly seenRelease?: Int64;

@@ -53,7 +53,7 @@ export class ReleaseService {
   }
 
   private async attempt(caller: Principal, create: CreateRelease): Promise<ReleaseOutcome> {
-    const { env, comment = '', allowMissingKeys, policy, skipRollback, expectErrors } = create;
+    const { env, comment = '', allowMissingKeys, includeOthers, policy, skipRollback, expectErrors } = create;
     const { changed, leftOut, redundant } = await this.plan(caller, create);
     if (create.dryRun !== true) for (const stored of redundant) await this.deleteDraft(stored);
     // Before the commit, so that a failure to read them cannot make a successful release look failed.
@@ -63,7 +63,7 @@ export class ReleaseService {
     ]);
     const documents = changed.map(({ document }) => document);
     const { request: preflight, response: checked } = requestPreflight(create);
-    const terms = { preflight, allowMissingKeys, policy, skipRollback, expectErrors };
+    const terms = { preflight, allowMissingKeys, includeOthers, policy, skipRollback, expectErrors };
     const proposal = { kind: 'release', caller, env, documents, ...terms } as const;
     const { also, response } = await this.policies.plan(proposal, changed);
     if (create.dryRun === true || documents.length === 0) {
@@ -75,6 +75,7 @@ export class ReleaseService {
         ...leftOut,
         ...checked,
         ...response(),
+        ...(documents.length === 0 && (await this.policies.clearFailures(caller, create))),
       };
     }
     const released = await this.pipeline.release(proposal, { comment, instances, also });

@@ -1,4 +1,10 @@
-import { CenterError, type CreateRollback, type ReleaseOutcome } from '@conclave/center-api';
+import {
+  CenterError,
+  type CreateRollback,
+  type Redo,
+  type ReleaseOutcome,
+  type RollbackSecrets,
+} from '@conclave/center-api';
 import {
   formatRef,
   type NamespaceId,
@@ -8,7 +14,9 @@ import {
   type ReleaseRow,
 } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
-import { VerdictRows } from '../../fleet/verdict/verdict-rows.js';
+import { Changes } from '../../pipeline/changes/changes.js';
+import { ReleaseChains } from '../../pipeline/changes/release-chains.js';
+import { type ReleaseHead } from '../../pipeline/changes/release-digests.js';
 import { type Principal } from '../../platform/access/principal.js';
 import { DocumentSecrets } from '../../pipeline/keys/document-secrets.js';
 import { isDeletedError } from '../../platform/namespace/deleted.js';
@@ -29,6 +37,7 @@ import { StoreClient } from '../../platform/runtime/runtime.js';
 import { outcomeOf } from './outcome.js';
 import { ReleasePolicies } from './release-policies.js';
 import { ReleasedDocuments } from './released-documents.js';
+import { SecretChoices } from './secret-choices.js';
 
 interface Restored {
   readonly stored: StoredNamespace;
@@ -41,24 +50,30 @@ interface RollbackPlan {
   readonly restored: readonly Restored[];
   readonly movedOn: readonly MovedOn[];
   readonly skipped: readonly NamespaceRef[];
+  readonly redo?: Redo;
 }
 
 /** Restores earlier releases. Each rollback is a new release with the old content. Drafts are not changed. */
 @Injectable()
 export class RollbackService {
+  private readonly choices: SecretChoices;
+
   constructor(
     private readonly client: StoreClient,
     private readonly pipeline: ReleasePipeline,
     private readonly described: ReleasedDocuments,
     private readonly policies: ReleasePolicies,
-    private readonly verdicts: VerdictRows,
+    private readonly chains: ReleaseChains,
+    changes: Changes,
     private readonly secrets: DocumentSecrets,
-  ) {}
+  ) {
+    this.choices = new SecretChoices(client, changes);
+  }
 
   /**
    * @param conclusion for an automatic rollback: the verdict's part of the transaction.
    * @throws CenterError (rejects): `not-found` for a release that is no longer kept, `conflict` when another
-   * one is in force.
+   * one is current, and with the reason `redo` or `secrets-differ`.
    */
   async rollback(
     principal: Principal,
@@ -68,21 +83,28 @@ export class RollbackService {
     const { env, app, namespace, to, comment = '' } = create;
     const id = { env, app, namespace };
     this.pipeline.authorize(principal, env, [id]);
+    if (create.secrets !== undefined && to === undefined) {
+      const message = 'secrets needs to, because an undo always restores them; nothing was changed';
+      throw new CenterError({ code: 'invalid', field: 'secrets', message });
+    }
     const stored = await readNamespace(this.client, id);
     const inForce = inForceOf(stored, create.seenRelease);
-    const { restored, movedOn, skipped } =
+    const { restored, movedOn, skipped, redo } =
       to === undefined
         ? await this.undo(principal, id, inForce, create.skipFirstReleases === true)
-        : { restored: [await this.restore(stored, BigInt(to))], movedOn: [], skipped: [] };
+        : await this.returnTo(stored, BigInt(to), create.secrets);
     const { documents: shown, instances, effective } = await this.described.describe(env, restored);
     const untouched = {
       ...(movedOn.length === 0 ? {} : { movedOn }),
       ...(skipped.length === 0 ? {} : { skipped }),
+      ...(redo && { redo }),
     };
     const documents = restored.map(({ document }) => document);
     const { request: preflight, response: checked } = requestPreflight(create);
-    const isUndo = to === undefined || BigInt(to) === inForce.release?.basedOn;
-    const isFirstUndo = isUndo && (await this.isFirstUndo(id, inForce.release!, documents));
+    const isPrevious = to === undefined || BigInt(to) === inForce.release?.basedOn;
+    // Earlier values with the current secrets are a state that has never existed.
+    const isUndo = isPrevious && redo === undefined && documents.every(({ secrets }) => secrets !== 'keep');
+    const isFirstUndo = isUndo && (await this.isComplete(id, inForce.release!, documents));
     const proposal = {
       kind: 'rollback',
       caller: principal,
@@ -118,16 +140,12 @@ export class RollbackService {
     };
   }
 
-  /** Undoing an undo, or only a part of a release, creates a state that no second user has accepted. */
-  private async isFirstUndo(
+  /** Undoing only a part of a release creates a state that no second user has accepted. */
+  private async isComplete(
     id: NamespaceId,
     release: ReleaseRow,
     documents: readonly DocumentToRelease[],
   ): Promise<boolean> {
-    if (release.restores !== undefined && release.approval?.request === undefined) {
-      const replaced = await readRelease(this.client, id, release.basedOn);
-      if (replaced === undefined || replaced.basedOn === release.restores) return false;
-    }
     for (const [name, number] of release.group ?? []) {
       if (documents.some((document) => formatRef(document.id) === name)) continue;
       const { current } = (await this.member({ env: id.env, ...parseRef(name) })) ?? {};
@@ -136,17 +154,36 @@ export class RollbackService {
     return true;
   }
 
-  /** A user or pipeline that reacts to a failure may not know that the environment's default has been faster. */
-  private async checkNotAutomatic(id: NamespaceId, { number, restores, basedOn }: ReleaseRow): Promise<void> {
-    const head = restores === undefined ? undefined : await readRelease(this.client, id, basedOn);
-    const [undone] = await this.verdicts.of(head === undefined ? [] : [{ id, head }]);
-    const { policy, rollback } = undone?.row ?? {};
-    const isIt = rollback?.documents.some(
-      (each) => formatRef(each) === formatRef(id) && each.release === String(number),
-    );
-    if (policy?.rollBack !== 'default' || isIt !== true) return;
-    const message = `release ${basedOn} of ${refText(id)} has already been rolled back automatically; nothing was changed; to return to that failed release, restore it from the history, or add --to ${basedOn}`;
-    throw new CenterError({ code: 'conflict', message });
+  /** Undefined unless a release was undone. */
+  private async undoOf({ id, current }: StoredNamespace, number: bigint): Promise<ReleaseHead | undefined> {
+    return current?.release && this.chains.undoOf(id, number, current.release);
+  }
+
+  /** A user or pipeline that reacts to a failure may not know that another user, or the center, has been faster. */
+  private async undoOne(stored: StoredNamespace, previous: bigint): Promise<Restored> {
+    const former = await this.retained(stored.id, previous);
+    const undo = await this.undoOf(stored, previous);
+    if (undo !== undefined) throw redoError(stored.id, undo);
+    return this.restore(stored, former);
+  }
+
+  /** The previous release needs no choice of secrets, because it has just been working with its own. */
+  private async returnTo(
+    stored: StoredNamespace,
+    number: bigint,
+    choice: RollbackSecrets | undefined,
+  ): Promise<RollbackPlan> {
+    const former = await this.retained(stored.id, number);
+    const undo = await this.undoOf(stored, number);
+    const needsChoice = number !== stored.current?.release?.basedOn || choice === 'keep';
+    const chosen = needsChoice ? await this.choices.apply(stored, former, choice) : {};
+    const redo = undo && { release: String(number), undoneBy: String(undo.number), undoneAt: undo.createdAt };
+    return {
+      restored: [await this.restore(stored, { ...former, ...chosen })],
+      movedOn: [],
+      skipped: [],
+      redo,
+    };
   }
 
   /** Undefined for a deleted namespace, which must not block the rollback of the others. */
@@ -168,7 +205,6 @@ export class RollbackService {
     skipsFirstReleases: boolean,
   ): Promise<RollbackPlan> {
     if (release === undefined) throw new CenterError(notKept(id, 'the current release'));
-    await this.checkNotAutomatic(id, release);
     const group = release.group ?? new Map([[formatRef(id), release.number]]);
     const restored: Restored[] = [];
     const movedOn: MovedOn[] = [];
@@ -184,14 +220,13 @@ export class RollbackService {
       const previous = stored.current?.release?.basedOn ?? 0n;
       if (now !== number) movedOn.push({ ...member, release: now.toString() });
       else if (previous === 0n && skipsFirstReleases) skipped.push(member);
-      else if (principal.may('releaser', scope)) restored.push(await this.restore(stored, previous));
+      else if (principal.may('releaser', scope)) restored.push(await this.undoOne(stored, previous));
       else throw foreignGroup(id, release);
     }
     return { restored, movedOn, skipped };
   }
 
-  private async restore(stored: StoredNamespace, number: bigint): Promise<Restored> {
-    const { id, current } = stored;
+  private async retained(id: NamespaceId, number: bigint): Promise<ReleaseRow> {
     const { app, namespace } = id;
     if (number === 0n) {
       const message = `${app}/${namespace} has only one release, so there is nothing to roll back to; release corrected values instead`;
@@ -199,18 +234,37 @@ export class RollbackService {
     }
     const kept = await readRelease(this.client, id, number);
     if (kept === undefined) throw new CenterError(notKept(id, `release ${number}`));
-    const former = { ...kept, content: await this.secrets.restored(stored, kept) };
-    return { stored, document: documentOf(id, current, former) };
+    return kept;
+  }
+
+  private async restore(
+    stored: StoredNamespace,
+    former: ReleaseRow & Pick<DocumentToRelease, 'secrets'>,
+  ): Promise<Restored> {
+    const { id, current } = stored;
+    const { format, extends: bases, number: restores, secrets } = former;
+    const content = await this.secrets.restored(stored, former);
+    const seenCurrent = current?.revision ?? 0n;
+    return { stored, document: { id, format, content, extends: bases, seenCurrent, restores, secrets } };
   }
 }
 
-function documentOf(
+/** @param undo the current release. */
+function redoError(
   id: NamespaceId,
-  current: InForceDocument | undefined,
-  former: ReleaseRow,
-): DocumentToRelease {
-  const { format, content, extends: below, number } = former;
-  return { id, format, content, extends: below, seenCurrent: current?.revision ?? 0n, restores: number };
+  { number, basedOn, restore, createdAt, group }: ReleaseHead,
+): CenterError {
+  const justBefore = new Date(createdAt - 1).toISOString();
+  const [verb, remedy] =
+    restore === undefined
+      ? [
+          'rolled back',
+          `restore it from the history, or add --to ${basedOn}${group ? ', which changes only this namespace' : ''}`,
+        ]
+      : ['undone', `run \`conclave config restore ${id.app} --env ${id.env} --to ${justBefore}\``];
+  const by = `${restore === undefined ? '' : 'the restore in '}release ${number}`;
+  const message = `release ${basedOn} of ${refText(id)} has already been ${verb} by ${by}, and this rollback would bring it back; nothing was changed; if you want that, ${remedy}`;
+  return new CenterError({ code: 'conflict', reason: 'redo', message });
 }
 
 function inForceOf({ id, current }: StoredNamespace, seen: string | undefined): InForceDocument {

@@ -2,6 +2,7 @@ import { type CreateRestore } from '@conclave/center-api';
 import { type Revision } from '@conclave/client';
 import { formatRef, type NamespaceId, type NamespaceRef, refText } from '@conclave/config-model';
 import { type ReleaseHead } from '../../pipeline/changes/release-digests.js';
+import { restoresTimeBefore, UndoneReleases } from '../../pipeline/changes/undone-releases.js';
 import { isUnapproved, type ProtectionRow } from '../../pipeline/protection/protections.js';
 import { type Principal } from '../../platform/access/principal.js';
 import { type RestorePlan } from './restore-planner.js';
@@ -42,16 +43,16 @@ function rejectedRelease(
     const { head, revision: createRevision } = release;
     const later = laterOf(ref);
     const name = `the release that ${refText(ref)} had at that time`;
+    const chain = history.chains.get(formatRef(ref))!;
     // A restore of the extending namespace undoes a base's release through overrides.
     const isUndone =
-      later.some(({ restores }) => restores !== undefined && restores < head.number) ||
-      [...later, ...laterOf(id)].some(({ restore }) => restore !== undefined && restore.to < head.createdAt);
+      UndoneReleases.of(chain).undoOf(head.number, { countsOverrides: false }) !== undefined ||
+      (formatRef(ref) !== formatRef(id) && laterOf(id).some((each) => restoresTimeBefore(each, head)));
     if (isUndone)
       return `${name} has been undone; a time before that release, or after its undo, can qualify`;
     if (later.length === 0) continue;
     if (isUnapproved({ createRevision }, head, since)) return `${name} was not approved`;
-    if ((history.chains.get(formatRef(ref))?.completeSince ?? 0) > head.createdAt)
-      return `a purged release may have undone ${name}`;
+    if ((chain.completeSince ?? 0) > head.createdAt) return `a purged release may have undone ${name}`;
   }
   return undefined;
 }

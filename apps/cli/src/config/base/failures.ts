@@ -16,6 +16,7 @@ export function exitCodeOf(error: unknown): number {
   if (error.reason === 'preflight-rejected' || error.reason === 'preflight-unacknowledged')
     return exitCodes.blocked;
   if (error.reason === 'missing-keys' || error.reason === 'aborted-changes') return exitCodes.blocked;
+  if (error.reason === 'other-authors') return exitCodes.blocked;
   if (error.reason === 'approval-required' || error.reason === 'emergency-denied') return exitCodes.blocked;
   // Their codes blame the request, but the same command succeeds once the server is repaired.
   if (error.reason === 'no-master-key' || error.reason === 'unsupported') return exitCodes.failed;
@@ -32,6 +33,8 @@ export function errorLines(error: unknown): readonly string[] {
   if (error.reason === 'preflight-rejected') return [`${error.message}: --override-check REASON`];
   if (error.reason === 'preflight-unacknowledged') return [`${error.message}: --acknowledge APP`];
   if (error.reason === 'aborted-changes') return [`${error.message}: --include-aborted`];
+  if (error.reason === 'other-authors') return [`${error.message}: --without PATH or --include-others`];
+  if (error.reason === 'secrets-differ') return [`${error.message}: --keep-secrets or --restore-secrets`];
   if (error.approval !== undefined)
     return [
       error.message,

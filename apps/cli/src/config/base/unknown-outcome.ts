@@ -25,9 +25,11 @@ export function isUnknownOutcome(error: unknown): error is CenterError {
 
 /** Adds a pinned command to an unknown outcome, because a plain rerun would undo a rollback that was applied. */
 export function withPinnedRollback(error: unknown, rollback: CreateRollback): unknown {
-  const { env, to, seenRelease } = rollback;
+  const { env, to, secrets, seenRelease } = rollback;
   if (!isUnknownOutcome(error) || seenRelease === undefined) return error;
-  const pins = [...(to === undefined ? [] : ['--to', to]), '--if-current', seenRelease];
+  const target =
+    to === undefined ? [] : ['--to', to, ...(secrets === undefined ? [] : [`--${secrets}-secrets`])];
+  const pins = [...target, '--if-current', seenRelease];
   const command = commandLine(['config', 'rollback', refText(rollback), '--env', env, ...pins]);
   return new RetryableOutcomeError(
     error,

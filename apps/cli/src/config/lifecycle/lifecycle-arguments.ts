@@ -80,18 +80,30 @@ function addChanges(kind: Kind, group: Command, make: Make): void {
   cloning.argument('<new-name>', `${nameHelp} of the clone`);
   for (const command of [creating, editing, cloning]) {
     command.option('--description <text>', 'purpose and owner; an empty string removes it');
-    if (kind === 'env') command.option('--production', 'mark it as a production environment');
+    if (kind === 'env')
+      command.option(
+        '--production',
+        'mark it as production, where a release waits for its verdict and is rolled back on failure',
+      );
   }
   if (kind === 'env') {
+    for (const command of [creating, cloning])
+      command.option('--no-production', 'do not mark it, although its name is prod or production');
     editing
       .option('--no-production', 'remove the production mark')
-      .option('--enforce-preflight', 'block every release that a running instance rejects')
-      .option('--no-enforce-preflight', 'block only releases from the console or with --check')
-      .option('--rollback-on-failure', 'roll back every release that breaks healthy instances')
+      .option(
+        '--enforce-preflight',
+        'also block a release if instances do not respond, and a rejected undo or emergency restore',
+      )
+      .option('--no-enforce-preflight', 'block only changes that a running instance rejects')
+      .option(
+        '--rollback-on-failure',
+        'roll back every release that breaks healthy instances (default in production)',
+      )
       .option('--no-rollback-on-failure', 'roll back only the releases that request it')
       .option(
         '--pause-on-worse-requests',
-        'pause a rollout for more 4xx or 503 responses, failed calls, overdue requests or latency',
+        'pause a rollout for more 4xx or 503 responses, failed calls, overdue requests or latency (default)',
       )
       .option('--no-pause-on-worse-requests', 'only warn of those; server errors still abort a rollout')
       .option('--position <number>', 'place in the list of environments, from 1');

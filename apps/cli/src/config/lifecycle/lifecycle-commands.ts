@@ -3,6 +3,7 @@ import {
   type DeletedObject,
   type Env,
   type EnvPolicy,
+  isProductionName,
   type RemainingKeys,
 } from '@conclave/center-api';
 import {
@@ -16,7 +17,7 @@ import { UsageError } from '../../exit-codes.js';
 import { tableLines } from '../../table.js';
 import { counted } from '../base/changes.js';
 import { requireEnv } from '../base/known-names.js';
-import { enforcementWarning } from '../releasing/preflight-flags.js';
+import { noteProductionMark } from '../base/production-notice.js';
 import { type ConfigSession } from '../base/session.js';
 import { sharedHistoryNotice } from './sharing-notice.js';
 import { utcTime } from '../base/times.js';
@@ -53,7 +54,7 @@ export async function listEnvs(session: ConfigSession): Promise<void> {
             `warning: cannot read the rollback and pause settings of '${env.name}': ${error.message}`,
           );
       });
-      return { ...env, ...Object.fromEntries(Object.entries(policy ?? {}).filter(([, isOn]) => isOn)) };
+      return { ...env, ...policy };
     }),
   );
   const rows = envs.map(({ name, isProduction, description, rollbackOnFailure, pauseOnWorseRequests }) => [
@@ -62,7 +63,7 @@ export async function listEnvs(session: ConfigSession): Promise<void> {
     [
       description,
       rollbackOnFailure && '(rolls back on failure)',
-      pauseOnWorseRequests && '(pauses rollouts on worse requests)',
+      pauseOnWorseRequests === false && '(does not pause rollouts on worse requests)',
     ]
       .filter(Boolean)
       .join(' '),
@@ -127,6 +128,8 @@ export const create =
           ? await center.createEnv({ name, description, isProduction: production })
           : await center.createApp({ name, description });
     session.show(created, () => [`created ${kind} ${name}`]);
+    if ('isProduction' in created)
+      noteProductionMark(session, { name, isProduction: created.isProduction === true });
   };
 
 export const edit =
@@ -146,10 +149,10 @@ export const edit =
     const { center } = session;
     const object = objectOf(kind, name);
     const place = position === undefined ? undefined : Number(positiveInteger('--position', position));
-    const policy = changesPolicy
-      ? await center.changeEnvPolicy(name, { rollbackOnFailure, pauseOnWorseRequests })
-      : {};
-    if (!changesRow) return session.show({ name, ...policy }, () => [`updated ${kind} ${name}`]);
+    const changePolicy = async (): Promise<Partial<EnvPolicy>> =>
+      changesPolicy ? center.changeEnvPolicy(name, { rollbackOnFailure, pauseOnWorseRequests }) : {};
+    if (!changesRow)
+      return session.show({ name, ...(await changePolicy()) }, () => [`updated ${kind} ${name}`]);
     const changed =
       object.kind === 'namespace'
         ? await center.changeNamespace(object.app, object.namespace, { description, isPublic })
@@ -161,7 +164,8 @@ export const edit =
               enforcePreflight,
             })
           : await center.lifecycle.changeApp(name, { description });
-    if (enforcePreflight === true) session.terminal.tell(enforcementWarning);
+    // An opt-out counts only in an environment that is marked as production, so the mark comes first.
+    const policy = await changePolicy();
     session.show({ ...changed, ...policy }, () => [`updated ${kind} ${name}`]);
     if (isPublic === true) session.terminal.tell(sharedHistoryNotice);
   };
@@ -191,6 +195,8 @@ export const clone =
         (warning) => `warning: ${refText(warning)} in ${warning.env} ${warningText(warning)}`,
       ),
     ]);
+    if (kind === 'env')
+      noteProductionMark(session, { name: newName, isProduction: production ?? isProductionName(newName) });
   };
 
 function warningText({ kind, base }: CloneWarning): string {

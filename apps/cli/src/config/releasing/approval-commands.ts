@@ -11,18 +11,20 @@ import {
 } from '@conclave/center-api';
 import { type Actor, refText } from '@conclave/config-model';
 import { type Command } from 'commander';
+import { exitCodes } from '../../exit-codes.js';
 import { tableLines } from '../../table.js';
 import { changedSettingLines, changeLines, counted, effectiveLines } from '../base/changes.js';
 import { type MakeCommand } from '../base/define-command.js';
 import { requireEnv } from '../base/known-names.js';
 import { requestInUrl, warnOfDependentRequests } from '../base/open-requests.js';
-import { affectedAppLines, enforcementWarning, preflightLines, reportPreflight } from './preflight-flags.js';
+import { targetOf, withDefaultWait } from './policy-flags.js';
+import { affectedAppLines, preflightLines, reportPreflight } from './preflight-flags.js';
 import { exceptionLines, secretText } from './restore-command.js';
 import { summaryLine } from './rollout-lines.js';
 import { type ConfigSession } from '../base/session.js';
 import { restoredText } from './status-commands.js';
 import { utcTime } from '../base/times.js';
-import { announcePolicy } from './verdict-command.js';
+import { announcePolicy, conclude } from './verdict-command.js';
 
 const decisions = {
   approve: 'allow the change of a request once; you must not have edited or requested it',
@@ -66,7 +68,12 @@ export function addApprovals(
       'comment for the requester and the audit log',
     );
   }
-  withId(make('apply', 'apply an approved request without waiting for instances', apply, group));
+  withId(
+    make('apply', 'apply an approved request; in production, a release waits for its verdict', apply, group),
+  ).option(
+    '--no-wait',
+    'in production, exit without waiting for the verdict; automatic rollback still applies',
+  );
   withEnv(make('review', "mark another user's emergency restore as reviewed", reviewEmergency, group))
     .argument('<id>', 'emergency restore id, or a unique prefix')
     .option('-m, --message <text>', 'comment for the audit log');
@@ -90,7 +97,6 @@ const protect =
     const protection = await session.center.approvals.setProtected(env, isProtected, {
       allowsEmergency: allowEmergency,
     });
-    if (isProtected) session.terminal.tell(enforcementWarning);
     session.show(protection, () => [
       `'${env}' is ${isProtected ? 'protected' : 'not protected'}`,
       ...(protection.allowsEmergency === true ? [emergencyNote] : []),
@@ -213,17 +219,24 @@ async function warnOfApplying(
   if (kind !== 'trial' && state === 'approved') await warnOfDependentRequests(session, documents);
 }
 
-async function apply(session: ConfigSession, id: string): Promise<void> {
-  await warnOfApplying(session, await session.center.approvals.get({ env: session.env, id }));
+/** Returns the exit code. */
+async function apply(
+  session: ConfigSession,
+  id: string,
+  { wait }: { readonly wait: boolean },
+): Promise<number> {
+  const request = await session.center.approvals.get({ env: session.env, id });
+  await warnOfApplying(session, request);
+  const target =
+    request.kind === 'release' && wait ? targetOf(await withDefaultWait(session, {})) : undefined;
   const result = await session.center.approvals.apply({ env: session.env, id });
-  // This command has no --check to recommend, and the approval has covered any override.
   if ('preflight' in result) {
-    const isRejected = result.preflight?.state === 'rejected';
-    reportPreflight(session.terminal, result, isRejected ? {} : undefined);
-    if (isRejected) session.terminal.tell('warning: the rejecting instances keep their previous values');
+    // The approval has covered the override.
+    reportPreflight(session.terminal, result, undefined);
+    if (result.preflight?.state === 'rejected')
+      session.terminal.tell('warning: the rejecting instances keep their previous values');
   }
-  if ('policy' in result) announcePolicy(session, result);
-  session.show(result, () => [
+  const lines = [
     `applied request ${id} to ${result.documents.map(refText).join(', ')} in '${result.env}'`,
     ...(isRestore(result) ? exceptionLines(result.documents[0]?.app ?? '', result) : []),
     ...('plan' in result
@@ -231,7 +244,14 @@ async function apply(session: ConfigSession, id: string): Promise<void> {
           `started rollout ${result.id}; to follow it, run: conclave config rollout status ${result.id} --env ${result.env}`,
         ]
       : []),
-  ]);
+  ];
+  if (target !== undefined && 'policy' in result) {
+    session.showLines(lines);
+    return conclude(session, result, target);
+  }
+  if ('policy' in result) announcePolicy(session, result);
+  session.show(result, () => lines);
+  return exitCodes.done;
 }
 
 function isRestore(result: object): result is RestoreOutcome {
@@ -263,6 +283,8 @@ function reviewLines(review: ApprovalReview): readonly string[] {
   ];
 }
 
+const secretChoiceTexts = { keep: 'keeps the current secrets', restore: 'restores its secrets' } as const;
+
 function termLines({
   documents,
   plan,
@@ -280,6 +302,7 @@ function termLines({
     ...(restore
       ? [restoredText(restore.at)]
       : documents.map((each) => each.restores && `restores release ${each.restores} of ${refText(each)}`)),
+    ...documents.map(({ secrets }) => secrets && secretChoiceTexts[secrets]),
     ...(restore?.secrets ?? []).map((secret) => `restores the secret ${secretText(secret)}`),
     target && `runs on ${target.app}/${target.instance}`,
     plan &&

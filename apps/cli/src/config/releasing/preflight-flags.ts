@@ -23,10 +23,6 @@ export interface PreflightFlags {
   readonly acknowledge?: readonly string[];
 }
 
-export const enforcementWarning =
-  'warning: a blocked release now exits with 5; a pipeline that runs `conclave config rollback` after any failure ' +
-  'would undo the previous release; use `release --wait … --rollback-on-failure` instead';
-
 const reasons: Readonly<Record<NotCheckedReason, string>> = {
   unsupported: "the instances are unsupported, or may not read their app's whole prefix",
   'no-response': 'no instance responded in time',
@@ -37,15 +33,16 @@ const reasons: Readonly<Record<NotCheckedReason, string>> = {
 };
 
 const untried: Readonly<Record<NonNullable<PreflightResource['reason']>, string>> = {
-  'not-requested': 'a release with --check tries it, or `check --connect` where no approval is needed',
-  'not-permitted': 'a release with --check or --rollback-on-failure tries it, after any approval',
+  'not-requested':
+    'a release tries it in production or with --check, and so does `check --connect` where no approval is needed',
+  'not-permitted': 'a release tries it after any approval, in production or with --check',
   'other-app': "its values come from another app's namespace",
   timeout: 'the attempt timed out',
   'no-response': 'the instance did not respond in time',
 };
 
 export function preflightArguments(command: Command): Command {
-  const effect = 'exit with 5 and change nothing if a running instance rejects the values';
+  const effect = 'let one instance per build try its resources with the values first, as in production';
   const exception = '; has no effect on a return to the previous release, which must not wait';
   return overrideArguments(
     command.option('--check', effect + (command.name() === 'rollback' ? exception : '')),
@@ -56,7 +53,7 @@ export function overrideArguments(command: Command): Command {
   return command
     .option(
       '--override-check <reason>',
-      'continue despite rejections or silence; the audit log records the reason',
+      'continue despite rejections, misspelled keys or silence; the audit log records the reason',
     )
     .option(
       '--acknowledge <app>',
@@ -124,7 +121,7 @@ function groupLines({
   const name = build === undefined ? subject : `${subject}, build ${build}`;
   const isHidden = state === 'rejected' && !violations.some(({ isNew }) => isNew);
   return [
-    `  ${state.replace('-', ' ')}  ${name}, ${instances === 0 ? 'declared types' : counted(instances, 'instance')}${reason ? `: ${reasons[reason]}` : ''}`,
+    `  ${state.replace('-', ' ')}  ${name}, ${instances === 0 ? 'declared keys' : counted(instances, 'instance')}${reason ? `: ${reasons[reason]}` : ''}`,
     ...(isRequired === true ? ['    preflight is enforced, so this needs an override'] : []),
     ...violations.map(
       ({ namespace, message, isNew }) =>
@@ -207,9 +204,4 @@ export function reportPreflight(
   if (options === undefined && !isNotable) return;
   const lines = isBrief && !isNotable ? briefLines(preflight) : preflightLines(preflight);
   for (const line of lines) terminal.tell(line);
-  if (options !== undefined || isBlocked || state !== 'rejected') return;
-  const effect = preflight.groups.some(({ isRemembered }) => isRemembered)
-    ? 'these values can end every instance that receives them'
-    : 'these instances keep their previous values';
-  terminal.tell(`warning: ${effect}; add --check to stop such a release`);
 }

@@ -1,4 +1,10 @@
-import { CenterError, type NamespaceName, type ReleaseOutcome, replacedSecrets } from '@conclave/center-api';
+import {
+  CenterError,
+  type CreateRollback,
+  type NamespaceName,
+  type ReleaseOutcome,
+  replacedSecrets,
+} from '@conclave/center-api';
 import { refText } from '@conclave/config-model';
 import { type Command } from 'commander';
 import { UsageError } from '../../exit-codes.js';
@@ -9,7 +15,7 @@ import { withPinnedRollback } from '../base/unknown-outcome.js';
 import { namespaceOf, positiveInteger } from '../base/words.js';
 import { warnOfConflicts } from '../editing/conflicts.js';
 import { warnOfRelease } from '../reading/declared-command.js';
-import { type PolicyFlags, policyFields, targetOf } from './policy-flags.js';
+import { type PolicyFlags, policyFields, targetOf, withDefaultWait } from './policy-flags.js';
 import {
   preflightArguments,
   type PreflightFlags,
@@ -30,11 +36,14 @@ interface ReleaseOptions extends PublishOptions, RolloutOptions {
   readonly without?: readonly string[];
   readonly allowMissingKeys?: string;
   readonly includeAborted?: boolean;
+  readonly includeOthers?: boolean;
 }
 
 interface RollbackOptions extends PublishOptions {
   readonly to?: string;
   readonly ifCurrent?: string;
+  readonly keepSecrets?: boolean;
+  readonly restoreSecrets?: boolean;
 }
 
 /** The flags of {@link PublishOptions}. */
@@ -44,7 +53,7 @@ export function publishArguments(command: Command): Command {
     .option('--dry-run', 'show the changes without applying them')
     .option(
       '--wait [percentage]',
-      'wait until this percentage of instances has applied the release and passed its handlers, resources, restart and health checks, such as 95%; at 100%, also until replaced resources have closed; without a value, 100%, or until a rollout ends',
+      'wait until this percentage of instances has applied the release and passed its handlers, resources, restart and health checks, such as 95%; at 100%, also until replaced resources have closed; without a value, 100%, or until a rollout ends; in production, a release waits for its verdict by default',
     )
     .option(
       '--timeout <duration>',
@@ -56,12 +65,13 @@ export function publishArguments(command: Command): Command {
 export async function release(
   session: ConfigSession,
   refs: readonly string[],
-  options: ReleaseOptions,
+  flags: ReleaseOptions,
 ): Promise<number> {
   const { env } = session;
+  const plan = planOf(flags);
+  const options = await withDefaultWait(session, flags);
   const { message: comment = '', dryRun = false, without = [], rollbackOnFailure = false } = options;
-  const { allowMissingKeys, includeAborted } = options;
-  const plan = planOf(options);
+  const { allowMissingKeys, includeAborted, includeOthers } = options;
   const target = plan === undefined ? targetOf(options) : undefined;
   if (without.length > 0 && refs.length > 1) {
     throw new UsageError('--without works with one namespace at a time; nothing was released');
@@ -72,10 +82,15 @@ export async function release(
   });
   await warnOfDependentRequests(session, documents);
   if (plan !== undefined)
-    return startRollout(session, { env, documents, comment, dryRun, allowMissingKeys }, plan, options);
+    return startRollout(
+      session,
+      { env, documents, comment, dryRun, allowMissingKeys, includeOthers },
+      plan,
+      options,
+    );
   await warnOfRollouts(session, documents);
   const preflight = preflightOptions(rollbackOnFailure ? { ...options, check: true } : options);
-  const request = { env, documents, comment, dryRun, allowMissingKeys, includeAborted };
+  const request = { env, documents, comment, dryRun, allowMissingKeys, includeAborted, includeOthers };
   const outcome = await session.center.release({
     ...request,
     ...policyFields(options),
@@ -98,11 +113,11 @@ export async function rollback(
   ref: string,
   options: RollbackOptions,
 ): Promise<number> {
-  const { to, ifCurrent, message: comment = '', dryRun = false } = options;
+  const { ifCurrent, message: comment = '', dryRun = false } = options;
   const target = targetOf(options);
   const preflight = preflightOptions(options);
   const name = namespaceOf(ref, session.env);
-  const restored = to === undefined ? {} : { to: positiveInteger('--to', to) };
+  const restored = restoredFields(options);
   const seenRelease =
     ifCurrent === undefined
       ? await currentRelease(session, name)
@@ -123,9 +138,29 @@ export async function rollback(
     });
   reportPreflight(session.terminal, outcome, preflight);
   session.showLines(rollbackLines(outcome, dryRun ? 'would roll back' : 'rolled back'));
-  warnOfRestoredSecrets(session, outcome);
+  warnOfRedo(session, outcome);
+  if (restored.secrets === undefined) warnOfRestoredSecrets(session, outcome);
   if (!dryRun) await warnOfConflicts(session, outcome.documents);
   return conclude(session, outcome, dryRun ? undefined : target);
+}
+
+/** @throws UsageError for a choice of secrets without a target. */
+function restoredFields({
+  to,
+  keepSecrets,
+  restoreSecrets,
+}: RollbackOptions): Pick<CreateRollback, 'to' | 'secrets'> {
+  const secrets = keepSecrets === true ? 'keep' : restoreSecrets === true ? 'restore' : undefined;
+  if (to !== undefined) return { to: positiveInteger('--to', to), secrets };
+  if (secrets === undefined) return {};
+  throw new UsageError(`--${secrets}-secrets needs --to; nothing was changed`);
+}
+
+function warnOfRedo({ terminal }: ConfigSession, { redo }: ReleaseOutcome): void {
+  if (redo === undefined) return;
+  terminal.tell(
+    `warning: this brings back release ${redo.release}, which release ${redo.undoneBy} has undone`,
+  );
 }
 
 function warnOfRestoredSecrets(
