@@ -239,7 +239,7 @@ export class CenterClient {
   }
 
   /**
-   * Returns whether a release has worked. Undefined for a release without a policy.
+   * Returns whether a release has worked. Undefined for a release without a verdict, such as a rollout's promotion.
    *
    * @param release default: the current release, or the release that it rolled back automatically.
    */

@@ -32,6 +32,7 @@ export * from './instance.js';
 export * from './instance-page.js';
 export { releasedDocument } from './interrupted-write.js';
 export * from './judgement.js';
+export * from './production-name.js';
 export * from './rotation.js';
 export type * from './jobs.js';
 export * from './lifecycle.js';

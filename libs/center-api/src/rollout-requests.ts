@@ -3,7 +3,8 @@ import { type PassedChecks, type WorkKind, workKindOf, workKinds } from '@concla
 /**
  * How an instance's work can be worse with a change. `server-errors` (5xx except 503, connections that the server
  * destroys, failed work and failed probes) abort a rollout and fail a release. The other signals can be intended, so they
- * pause a rollout or only warn. Later versions may add signals.
+ * pause a rollout, and fail a release without rolling it back. The exception is `failed-calls` to an address that a release
+ * has changed, which can roll it back. `lost-traffic` also covers outgoing calls that have stopped. Later versions may add signals.
  */
 export const requestSignals = [
   'server-errors',
@@ -52,7 +53,7 @@ export interface RequestFinding {
   readonly signal: RequestSignal;
   /**
    * `stops`: it aborts or pauses the rollout. `accepted`: a user has resumed the rollout. The others are warnings,
-   * because the rollout expects errors, no other instance served such requests, the environment does not pause, or
+   * because the rollout expects errors, there is no baseline to compare with, the environment does not pause, or
    * no config key has the address of the failed calls.
    */
   readonly effect: 'stops' | 'accepted' | 'expected' | 'no-others' | 'no-pause' | 'no-key';
@@ -125,6 +126,11 @@ export function isRejectedWork(signal: RequestSignal, route: string): boolean {
   return signal === 'client-errors' && workKindOf(route) !== 'request';
 }
 
+/** True for `lost-traffic` of outgoing calls: the instance has stopped making them, while its work continues. */
+export function isStoppedCalls(signal: RequestSignal, route: string): boolean {
+  return signal === 'lost-traffic' && workKindOf(route) === 'call';
+}
+
 const outcomes: Readonly<Record<RequestSignal, string>> = {
   'server-errors': 'failed',
   'client-errors': 'got a 4xx response',
@@ -145,6 +151,16 @@ const allOfKind: Readonly<Record<WorkKind, string>> = {
   probe: 'health probes',
 };
 
+function outcomeText(
+  signal: RequestSignal,
+  { route = '', slowerThanMs, ignoresNotFound }: RequestComparison,
+): string {
+  if (isRejectedWork(signal, route)) return 'were rejected';
+  if (isStoppedCalls(signal, route)) return 'expected calls were not made';
+  if (slowerThanMs !== undefined) return `took over ${slowerThanMs} ms`;
+  return outcomes[signal] + (ignoresNotFound ? ' other than 404' : '');
+}
+
 /**
  * Describes a comparison in English, such as `POST /pay: 41 of 42 failed on the canary, 0 of 85 elsewhere`.
  *
@@ -155,22 +171,10 @@ export function requestComparisonText(
   comparison: RequestComparison,
   place = 'on the canary',
 ): string {
-  const {
-    route = 'request',
-    slowerThanMs,
-    ignoresNotFound,
-    errorCodes = {},
-    canary,
-    others,
-    past,
-  } = comparison;
+  const { route = 'request', errorCodes = {}, canary, others, past } = comparison;
   const kind = workKinds.find((each) => each === route);
   const text = ({ affected, total }: RequestRatio): string => `${affected} of ${total}`;
-  const outcome = isRejectedWork(signal, route)
-    ? 'were rejected'
-    : slowerThanMs === undefined
-      ? outcomes[signal] + (ignoresNotFound ? ' other than 404' : '')
-      : `took over ${slowerThanMs} ms`;
+  const outcome = outcomeText(signal, comparison);
   const baseline = others ? `, ${text(others)} elsewhere` : past ? `, ${text(past)} before the change` : '';
   const codes = Object.entries(errorCodes)
     .map(([code, count]) => `${code}: ${count}`)

@@ -34,7 +34,7 @@ export interface ReleaseIssue extends NumberedRelease {
   readonly state: 'failed' | 'rejected' | 'pending' | 'restart-needed';
   /**
    * For a failure that no running instance reports. `starts`: all first starts with the release have failed, and `count` is their
-   * number. `observed`: work has failed or instances have died with it, and `count` is the number that run it.
+   * number. `observed`: its verdict has failed, or it has failed since, and `count` is the number that run it.
    */
   readonly cause?: 'starts' | 'observed';
   readonly count: number;

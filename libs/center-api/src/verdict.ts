@@ -5,10 +5,10 @@ import { type Int64 } from './namespace.js';
 import { type AppRequests, type RequestFinding } from './rollout-requests.js';
 
 /**
- * Makes the config center reach a verdict on whether a release has worked. The policy is committed with the release.
+ * The rules for the verdict on whether a release has worked. The policy is committed with the release.
  */
 export interface ReleasePolicy {
-  /** The percentage of instances that must apply the release. Default 100. */
+  /** The percentage of instances that must apply the release. Default: all, except those that were already failing. */
   readonly percentage?: number | undefined;
   /**
    * The time limit for applying the release. It runs only while a center observes the instances. Default: 60 s, restarted
@@ -30,12 +30,13 @@ export interface EffectivePolicy extends Omit<ReleasePolicy, 'rollBack'> {
   readonly rollBack: 'requested' | 'default' | 'never';
 }
 
-/** The defaults of an environment's releases. */
+/** The effective defaults of an environment's releases. */
 export interface EnvPolicy {
+  /** Rolls back a failed release. Default: on in a production environment. */
   readonly rollbackOnFailure: boolean;
   /**
    * Pauses a rollout whose canary has more 4xx or 503 responses, failed calls, overdue requests or much higher latency. Otherwise
-   * they only cause warnings. New production environments have it.
+   * they only cause warnings. Default: on.
    */
   readonly pauseOnWorseRequests: boolean;
 }
@@ -86,6 +87,8 @@ export interface Evidence {
 }
 
 export interface VerdictDocument extends NumberedRelease {
+  /** The number of running instances that are unsupported. The evidence leaves them out, so they may have failed. */
+  readonly unsupported?: number | undefined;
   /** The most urgent first. While the verdict is pending, it is up to 5 s old. */
   readonly evidence: readonly Evidence[];
 }
@@ -119,7 +122,8 @@ export interface AutomaticRollback {
 /** Work that was clearly worse with a release than before it, or that failed without a past to compare with. */
 export interface WorkFinding extends Omit<RequestFinding, 'effect'> {
   /**
-   * `fails`: it fails the release. The others keep it from being `working`. `warns`: the signal can be intended.
+   * `fails`: it fails the release. The others keep it from being `working`. `warns`: the signal can be intended and has
+   * not decided the verdict, or no config key has the address of the failed calls.
    * `expected`: the release expects errors. `no-past`: too little earlier work exists to compare. `already-failing`: the instances
    * were failing before the release.
    */
@@ -148,7 +152,7 @@ export interface FirstRun {
   readonly startedWith: readonly NumberedRelease[];
 }
 
-/** Whether a release has worked. Once it is no longer pending, only `recovery`, `laterFailure`, `afterVerdict` and the warnings in `work` can change. */
+/** Whether a release has worked. Once it is no longer pending, only `recovery`, `laterFailure`, `afterVerdict`, `cleared` and the warnings in `work` can change. */
 export interface Verdict {
   readonly env: string;
   readonly state: VerdictState;
@@ -162,6 +166,13 @@ export interface Verdict {
   readonly rollback?: AutomaticRollback | undefined;
   /** Why the policy's rollback did not happen. */
   readonly notRolledBack?: NoRollbackReason | undefined;
+  /**
+   * Set when the release has failed only for signals that can be intended or unrelated, such as 4xx responses. It stays
+   * current, and a later release can be rolled back to it. Under a rollback policy, `notRolledBack` is then `not-caused`.
+   */
+  readonly mayBeIntended?: true | undefined;
+  /** The reason with which a user has accepted the failure since. The release then counts as passed, but `state` stays. */
+  readonly cleared?: string | undefined;
   /** Present once enough instances have applied the release. */
   readonly bake?: { readonly ms: number; readonly bakedMs: number } | undefined;
   /** Why failed work does not fail this release. */
@@ -178,7 +189,7 @@ export interface Verdict {
 }
 
 export interface VerdictResponse {
-  /** Absent for a release without a policy. */
+  /** Absent for an automatic rollback, a rollout's promotion, and a release that an earlier version has published without a policy. */
   readonly verdict?: Verdict | undefined;
 }
 
@@ -186,8 +197,25 @@ export function isFailedVerdict(state: VerdictState): boolean {
   return state === 'failed' || state === 'timed-out';
 }
 
+/** The namespaces that a failed verdict blames. Its failure stands until one of them is released again. */
+export function blamedDocuments<Document extends VerdictDocument>(verdict: {
+  readonly state: VerdictState;
+  readonly documents: readonly Document[];
+}): readonly Document[] {
+  const blamedState = verdict.state === 'timed-out' ? 'pending' : 'failed';
+  const blamed = verdict.documents.filter(({ evidence }) =>
+    evidence.some(({ state }) => state === blamedState),
+  );
+  return blamed.length > 0 ? blamed : verdict.documents;
+}
+
 export function hasFailedWork({ work }: Verdict): boolean {
   return work?.findings.some(({ effect }) => effect === 'fails') === true;
+}
+
+/** True when no instance of a namespace can report whether it works with the release. */
+export function hasOnlyUnsupported({ evidence, unsupported }: VerdictDocument): boolean {
+  return evidence.length === 0 && unsupported !== undefined;
 }
 
 /** A single death that other instances have survived. It does not fail the release. */

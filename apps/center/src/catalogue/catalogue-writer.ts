@@ -8,6 +8,7 @@ import {
   type CreateEnv,
   type CreateNamespace,
   type Env,
+  isProductionName,
   type NamespaceSummary,
 } from '@conclave/center-api';
 import { compare, op, type Revision } from '@conclave/client';
@@ -38,7 +39,6 @@ import { CenterClock, StoreClient } from '../platform/runtime/runtime.js';
 import { StoreWriter, type Write } from '../platform/store/store-writer.js';
 import { Tombstones } from '../platform/store/tombstones.js';
 import { Catalogue, declaredSummary, described } from './catalogue.js';
-import { decodeEnvPolicy, encodeEnvPolicy, policyKey } from './env-policy-row.js';
 
 type CatalogueRow = AppRow | EnvRow | NamespaceRow;
 
@@ -55,12 +55,10 @@ export class CatalogueWriter {
 
   /** @param clonedFrom the name of the source, for a clone. */
   async createEnv(create: CreateEnv, by: Actor, clonedFrom?: string): Promise<Env> {
-    const { name: env, isImported, isProduction = false, description } = create;
+    const { name: env, isImported, isProduction = isProductionName(env), description } = create;
     checkName(env, isImported);
     const row = { ...(await this.lastEnv(by)), production: isProduction, ...described(description) };
-    // An imported environment is not new, and keeps the behavior that it had.
-    const policy = isProduction && !isImported ? [await this.productionPolicy(env)] : [];
-    await this.create({ kind: 'env', env }, row, { action: 'env-created', env }, clonedFrom, policy);
+    await this.create({ kind: 'env', env }, row, { action: 'env-created', env }, clonedFrom);
     return shownEnv(env, row);
   }
 
@@ -158,13 +156,6 @@ export class CatalogueWriter {
     return free;
   }
 
-  /** An undeclared environment can already have a policy, whose other settings stay. */
-  private async productionPolicy(env: string): Promise<Write> {
-    const stored = await this.client.kv.get(policyKey(env));
-    const earlier = stored === null ? {} : decodeEnvPolicy(stored.text);
-    return op.put(policyKey(env), encodeEnvPolicy({ ...earlier, pauseOnWorseRequests: true }));
-  }
-
   /** The row of an environment at the end of the list. */
   private async lastEnv(by: Actor): Promise<EnvRow> {
     const { entries } = await this.client.kv.range(centerPrefixes.envs, { prefix: true });
@@ -181,14 +172,12 @@ export class CatalogueWriter {
     row: CatalogueRow,
     created: AuditEvent,
     clonedFrom?: string,
-    also: readonly Write[] = [],
   ): Promise<void> {
     const event: AuditEvent =
       clonedFrom === undefined
         ? created
         : { action: `${object.kind}-cloned`, ...objectPlace(object), detail: clonedFrom };
-    if (await this.write(object, 0n, { ...row, clonedFrom }, [audited(row.createdBy, event), ...also]))
-      return;
+    if (await this.write(object, 0n, { ...row, clonedFrom }, [audited(row.createdBy, event)])) return;
     const tombstone = await this.client.kv.get(tombstoneKey(object));
     if (tombstone !== null) throw deletedError(object, decodeTombstone(tombstone.text), 'already-exists');
     await checkNotDeleted(this.client, [object]);

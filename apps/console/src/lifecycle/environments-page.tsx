@@ -51,7 +51,7 @@ function NewEnv({ onClose }: { readonly onClose: () => void }) {
   const { say } = useTexts();
   const [isProduction, setIsProduction] = useState(false);
   const create = async (name: string): Promise<void> => {
-    await center().createEnv({ name, isProduction });
+    await center().createEnv({ name, isProduction: isProduction || undefined });
     await reloadNames();
   };
   return (
@@ -64,6 +64,7 @@ function NewEnv({ onClose }: { readonly onClose: () => void }) {
         />
         {say('production')}
       </label>
+      <p className="small dim">{say('policyProductionNote')}</p>
     </NameForm>
   );
 }

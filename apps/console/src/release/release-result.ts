@@ -2,18 +2,19 @@ import {
   type Evidence,
   hasCountedFailures,
   hasFailedWork,
+  hasOnlyUnsupported,
   isFailedVerdict,
   type NamespaceName,
   type Progress,
   type Verdict,
 } from '@conclave/center-api';
 import { isSame } from '../instances/taking.js';
-import { evidenceText } from '../report/evidence-texts.js';
+import { evidenceText, findingText } from '../report/evidence-texts.js';
 import { type Say } from '../texts/texts.js';
 
 export interface ReleaseFacts {
   readonly name: NamespaceName;
-  /** Undefined for a release without a policy. */
+  /** Undefined for a release without one, such as a rollout's promotion. */
   readonly verdict: Verdict | undefined;
   /** Set while the release is current. Only then is there a next step. */
   readonly current?:
@@ -38,6 +39,8 @@ export function releaseResult(facts: ReleaseFacts, say: Say): ReleaseResult {
   const { verdict } = facts;
   if (verdict?.state === 'pending') return pendingResult(verdict, say);
   if (verdict?.state === 'superseded') return { tone: '', sentence: say('result_superseded'), notes: [] };
+  if (verdict?.cleared !== undefined)
+    return { tone: 'warn', sentence: say('resultCleared', { reason: verdict.cleared }), notes: [] };
   if (verdict !== undefined && isFailedVerdict(verdict.state)) return failedResult(verdict, facts, say);
   const failure = laterFailureText(facts, say);
   if (failure !== undefined) {
@@ -86,6 +89,8 @@ function passedResult(verdict: Verdict, facts: ReleaseFacts, say: Say): ReleaseR
   }
   if ((work?.findings ?? []).length > 0)
     return result('warn', say('resultWarnings', { evidence }), say('nextWarnings'));
+  if (verdict.documents.some(hasOnlyUnsupported))
+    return result('warn', say('resultUnsupported'), say('nextCheck'));
   const sentence = evidence === '' ? say('resultUntested') : say('resultBarelyTested', { evidence });
   return result('warn', sentence, restart ?? say('nextCheck'));
 }
@@ -93,8 +98,17 @@ function passedResult(verdict: Verdict, facts: ReleaseFacts, say: Say): ReleaseR
 function failedResult(verdict: Verdict, facts: ReleaseFacts, say: Say): ReleaseResult {
   const { state, rollback, recovery, notRolledBack } = verdict;
   const cause =
-    (hasFailedWork(verdict) && evidenceText(verdict.work?.apps ?? [], [], say)) ||
+    (hasFailedWork(verdict) && failedWorkText(verdict, say)) ||
     say(state === 'failed' ? 'resultCauseInstances' : 'resultCauseTimeout');
+  if (verdict.mayBeIntended === true) {
+    const remedy = remedyOf(facts, say);
+    return {
+      tone: 'bad',
+      sentence: say('resultFailed', { cause }),
+      notes: [say('verdictMayBeIntended')],
+      nextStep: remedy && [remedy, say('nextClear')].join(say('sentenceGap')),
+    };
+  }
   if (rollback === undefined) {
     // The other reasons name their own remedy.
     const hasRemedy = notRolledBack !== undefined && notRolledBack !== 'not-caused';
@@ -114,6 +128,14 @@ function failedResult(verdict: Verdict, facts: ReleaseFacts, say: Say): ReleaseR
     ],
     nextStep: say(recovery === 'continues' ? 'nextDependencies' : 'nextCorrect'),
   };
+}
+
+/** The totals count only server errors as failed, so they cannot explain any other signal. */
+function failedWorkText({ work }: Verdict, say: Say): string {
+  const { apps = [], findings = [] } = work ?? {};
+  const failing = findings.filter(({ effect }) => effect === 'fails');
+  if (failing.some(({ signal }) => signal === 'server-errors')) return evidenceText(apps, [], say);
+  return failing.map((finding) => findingText(finding, 'release', say)).join(say('semicolon'));
 }
 
 function laterFailureText({ name, verdict, current }: ReleaseFacts, say: Say): string | undefined {

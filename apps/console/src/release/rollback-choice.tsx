@@ -12,7 +12,7 @@ export interface RollbackChoice {
   readonly element: ReactElement;
 }
 
-/** Every release from the console gets a verdict. The user chooses whether a failure rolls it back. */
+/** The user chooses whether a failure rolls a release back. */
 export function useRollbackChoice(env: string): RollbackChoice {
   const { say } = useTexts();
   const isDefault = useQuery(read.envPolicy(env)).data?.rollbackOnFailure === true;

@@ -3,6 +3,8 @@ import {
   checkTotals,
   isRejectedWork,
   isRequestSignal,
+  isStoppedCalls,
+  type RequestSignal,
   type RequestComparison,
   type RequestFinding,
   type RequestRatio,
@@ -36,8 +38,7 @@ export function findingText({ signal, comparison }: Finding, place: Place, say: 
   if (comparison === undefined || !isRequestSignal(signal)) return say('requestsOtherApp');
   const { route = 'request', slowerThanMs: ms = 0, errorCodes = {}, canary } = comparison;
   const kind = workKinds.find((each) => each === route);
-  const wording = isRejectedWork(signal, route) ? 'work' : comparison.ignoresNotFound ? 'rejected' : signal;
-  const text = say(`requestsFinding_${wording}`, {
+  const text = say(`requestsFinding_${wordingOf(signal, comparison)}`, {
     route: kind ? say(`allWork_${kind}`) : route,
     ratio: ratioText(canary, say),
     place: say(`requestsPlace_${place}`),
@@ -78,6 +79,15 @@ export function worstRows(
         detail: apps.length > 1 ? app : undefined,
       })),
   );
+}
+
+function wordingOf(
+  signal: RequestSignal,
+  { route = '', ignoresNotFound }: RequestComparison,
+): RequestSignal | 'work' | 'calls' | 'rejected' {
+  if (isRejectedWork(signal, route)) return 'work';
+  if (isStoppedCalls(signal, route)) return 'calls';
+  return ignoresNotFound ? 'rejected' : signal;
 }
 
 function withBaseline(text: string, { others, past }: RequestComparison, say: Say): string {

@@ -25,7 +25,10 @@ export const verdictsEn = {
   resultCauseInstances: 'instances have failed with the release, or rejected it',
   resultCauseTimeout: 'too few instances applied the release in time',
   result_superseded: 'Superseded: it was replaced before it had a result',
-  resultNoPolicy: 'No verdict: this release had no policy, so its work was not compared',
+  resultNoPolicy:
+    'No verdict: a rollout, an automatic rollback or an earlier version has published this release',
+  resultUnsupported: 'Untested: only unsupported instances run, so it is not known whether they work with it',
+  resultCleared: 'Failed, and cleared as expected: {{reason}}',
   resultFailing_one: 'Failing: {{count, number}} instance fails with this release, or rejects it',
   resultFailing_other: 'Failing: {{count, number}} instances fail with this release, or reject it',
   resultFailedStarts_one:
@@ -53,6 +56,7 @@ export const verdictsEn = {
   nextRestart_other:
     'Restart {{count, number}} instances to apply {{paths}}, and check that the first one starts.',
   nextRollBack: 'Roll it back now, or release corrected values.',
+  nextClear: 'If it is intended, clear the failure with “conclave config release” and --expect-errors.',
   nextReplace: 'Release corrected values, or pick a release in the history.',
   nextCorrect: 'Correct the values before you release this change again.',
   nextDependencies: 'Check the application’s dependencies.',
@@ -70,6 +74,7 @@ export const verdictsEn = {
   verdictWillRollBack: 'Automatic rollback is on, also after you close this page.',
   verdictRolledBackUnproven: 'The restored release is not known to work either. Check the instances.',
   verdictNoPolicy: 'It was not rolled back automatically, because the release did not request that.',
+  verdictMayBeIntended: 'This can be intended or unrelated, so it is never rolled back automatically.',
   verdictKept_superseded: 'Not rolled back: a newer release has replaced it.',
   'verdictKept_first-release': 'Not rolled back: there is no earlier release. Release corrected values.',
   'verdictKept_previous-failed':
@@ -101,7 +106,9 @@ export const verdictsEn = {
   policySkipReason: 'Why must it stay if it fails? The audit log records this.',
   policyDefault: 'Roll back failed releases',
   policyDefaultNote:
-    'Applies to the console, the CLI and the API. It ignores instances that were already failing, and never returns to a release that failed.',
+    'On by default in production. Applies to the console, the CLI and the API. It ignores instances that were already failing, and never returns to a release that failed.',
+  policyProductionNote:
+    'Production rolls back failed releases. An environment named prod or production gets this mark by itself.',
   policyRecommended: 'Recommended',
   approvalRollsBack: 'Rolls back on failure',
   approvalSkipsRollback: 'Skips the automatic rollback: {{reason}}',
@@ -141,7 +148,9 @@ export const verdictsZh: Readonly<Record<keyof typeof verdictsEn, string>> = {
   resultCauseInstances: '有实例使用此版本时失败，或拒绝了此版本',
   resultCauseTimeout: '按时应用此版本的实例太少',
   result_superseded: '已被取代：此版本在得出结果前已被替换',
-  resultNoPolicy: '没有结论：此次发布未设置策略，因此没有对比发布前后的请求',
+  resultNoPolicy: '没有结论：此版本由灰度发布、自动回滚或旧版 Conclave 发布',
+  resultUnsupported: '未经验证：运行中的实例均不受支持，无法确认它们能否使用此版本',
+  resultCleared: '曾判定失败，已确认符合预期：{{reason}}',
   resultFailing_one: '出现故障：{{count, number}} 个实例使用此版本时失败，或拒绝了此版本',
   resultFailing_other: '出现故障：{{count, number}} 个实例使用此版本时失败，或拒绝了此版本',
   resultFailedStarts_one: '出现故障：使用此版本的 {{count, number}} 次启动全部失败',
@@ -164,6 +173,7 @@ export const verdictsZh: Readonly<Record<keyof typeof verdictsEn, string>> = {
   nextRestart_one: '请重启 {{count, number}} 个实例使 {{paths}} 生效，并先确认第一个能正常启动。',
   nextRestart_other: '请重启 {{count, number}} 个实例使 {{paths}} 生效，并先确认第一个能正常启动。',
   nextRollBack: '请立即回滚，或发布修正后的值。',
+  nextClear: '如果符合预期，请运行“conclave config release”并加上 --expect-errors 以清除此失败。',
   nextReplace: '请发布修正后的值，或在历史中选择一个版本。',
   nextCorrect: '请先修正这些值，再重新发布。',
   nextDependencies: '请检查应用的依赖服务。',
@@ -179,6 +189,7 @@ export const verdictsZh: Readonly<Record<keyof typeof verdictsEn, string>> = {
   verdictWillRollBack: '已开启自动回滚，关闭本页面后同样有效。',
   verdictRolledBackUnproven: '恢复的版本也未确认可用。请检查实例。',
   verdictNoPolicy: '此次发布未要求自动回滚，因此未回滚。',
+  verdictMayBeIntended: '这可能符合预期，或与此次发布无关，因此不会自动回滚。',
   verdictKept_superseded: '未回滚：已有更新的版本取代了它。',
   'verdictKept_first-release': '未回滚：没有更早的版本。请发布修正后的值。',
   'verdictKept_previous-failed': '未回滚：上一个版本也已失败。请发布修正后的值，或在历史中选择一个版本。',
@@ -207,7 +218,9 @@ export const verdictsZh: Readonly<Record<keyof typeof verdictsEn, string>> = {
   policyOffer: '设为 {{env}} 的默认设置',
   policySkipReason: '为何失败后仍要保留？审计日志会记录此原因。',
   policyDefault: '自动回滚失败的发布',
-  policyDefaultNote: '适用于控制台、命令行和 API。会忽略此前已失败的实例，且不会回到曾经失败的版本。',
+  policyDefaultNote:
+    '生产环境默认开启。适用于控制台、命令行和 API。会忽略此前已失败的实例，且不会回到曾经失败的版本。',
+  policyProductionNote: '生产环境会自动回滚失败的发布。名为 prod 或 production 的环境会自动标记为生产环境。',
   policyRecommended: '建议开启',
   approvalRollsBack: '失败时自动回滚',
   approvalSkipsRollback: '跳过自动回滚：{{reason}}',

@@ -1,3 +1,4 @@
+import { type Env } from '../catalogue.js';
 import {
   type CatalogueObject,
   formatRef,
@@ -73,11 +74,16 @@ export class ExistingNames {
   async make(
     { env, app, namespace }: NamespaceName,
     about: Omit<CreateNamespace, 'name'>,
-    { isProduction = false, appDescription }: ArchivedDocument['exported'] = {},
+    { isProduction: isMarked, appDescription }: ArchivedDocument['exported'] = {},
+    onEnvCreated?: (env: Env) => void,
   ): Promise<void> {
     const { isImported = false } = about;
     const described = appDescription === undefined ? {} : { description: appDescription };
-    await made(this.envs, env, () => this.center.createEnv({ name: env, isImported, isProduction }));
+    // Without the mark in the archive, the name decides.
+    const isProduction = isMarked === true || undefined;
+    await made(this.envs, env, () =>
+      this.center.createEnv({ name: env, isImported, isProduction }).then(onEnvCreated),
+    );
     await made(this.apps, app, () => this.center.createApp({ name: app, isImported, ...described }));
     await made(await this.namespacesOf(env), formatRef({ app, namespace }), () =>
       this.center.createNamespace(app, { name: namespace, ...about }),

@@ -1,3 +1,4 @@
+import { type Env } from '../catalogue.js';
 import { plainPath } from '@conclave/config-model';
 import { type CenterClient } from '../center-client.js';
 import { CenterError } from '../failure.js';
@@ -34,6 +35,7 @@ export async function writeImport(
   center: CenterClient,
   plan: ImportPlan,
   onProgress?: (done: number, total: number) => void,
+  onEnvCreated?: (env: Env) => void,
 ): Promise<ImportPlan> {
   const names = await ExistingNames.read(center);
   const pending = plan.documents.filter(({ outcome }) => outcome !== 'same');
@@ -49,10 +51,10 @@ export async function writeImport(
   try {
     // A draft can only extend a public namespace that already exists.
     for (const document of pending.filter(({ isPublic }) => isPublic))
-      await attempt(document, () => createNames(names, document));
+      await attempt(document, () => createNames(names, document, onEnvCreated));
     for (const [at, document] of pending.entries()) {
       await attempt(document, async () => {
-        await createNames(names, document);
+        await createNames(names, document, onEnvCreated);
         saved.set(document, await saveDraft(center, document));
       });
       onProgress?.(at + 1, pending.length);
@@ -118,10 +120,19 @@ export function rejectionError({
   return new CenterError({ code, reason: failureReason, message: `${file}: ${reason}` });
 }
 
-function createNames(names: ExistingNames, document: PlannedDocument): Promise<void> {
+function createNames(
+  names: ExistingNames,
+  document: PlannedDocument,
+  onEnvCreated?: (env: Env) => void,
+): Promise<void> {
   const { format, isPublic = false, description } = document;
   const described = description === undefined ? {} : { description };
-  return names.make(document, { format, isPublic, isImported: true, ...described }, document.exported);
+  return names.make(
+    document,
+    { format, isPublic, isImported: true, ...described },
+    document.exported,
+    onEnvCreated,
+  );
 }
 
 /** Returns the document with what only the saved draft shows. */

@@ -100,16 +100,16 @@ export class RequestCounter {
   }
 
   sample(period: RequestPeriod, now: number): Omit<RequestSample, 'counter'> {
-    const calls = this.sampleCalls(period, now);
+    const { work: called, latest: latestCalls = [] } = this.calls?.sample(period, now) ?? {};
+    const calls = called && { calls: called.map(asCall) };
     if (period === 'totals') return { ...byKind(this.named(this.copyTotals())), ...calls };
     const { counts, ms, latest } = this.history.baseline(now);
-    return { ...byKind(this.named(counts)), ...calls, ms, latest: this.named(latest) };
-  }
-
-  private sampleCalls(period: RequestPeriod, now: number): Pick<RequestSample, 'calls'> {
-    const { work } = this.calls?.sample(period, now) ?? {};
-    if (work === undefined) return {};
-    return { calls: work.map(([name, counts]) => [name === 'call' ? otherCalls : name, counts]) };
+    return {
+      ...byKind(this.named(counts)),
+      ...calls,
+      ms,
+      latest: [...this.named(latest), ...latestCalls.map(asCall)],
+    };
   }
 
   private copyTotals(): Totals {
@@ -167,6 +167,10 @@ export function outcomeOf(status: number): RequestOutcome {
   if (status < 400) return requestOutcomes.ok;
   if (status < 500) return status === 404 ? requestOutcomes.notFound : requestOutcomes.clientError;
   return status === 503 ? requestOutcomes.unavailable : requestOutcomes.serverError;
+}
+
+function asCall([name, counts]: RouteCounts): RouteCounts {
+  return [name === 'call' ? otherCalls : name, counts];
 }
 
 function byKind(rows: readonly RouteCounts[]): Pick<RequestSample, 'routes' | 'work'> {

@@ -76,11 +76,11 @@ export interface RequestSample {
   readonly routes: readonly RouteCounts[];
   /** All other kinds, as `ok`, `clientError` or `serverError`. */
   readonly work?: readonly RouteCounts[] | undefined;
-  /** Outgoing calls, as `ok` or `clientError`. They are not in `work` or `latest`. */
+  /** Outgoing calls, as `ok` or `clientError`. They are not in `work`. */
   readonly calls?: readonly RouteCounts[] | undefined;
   /** For `recent`: the time that the counts cover. */
   readonly ms?: number | undefined;
-  /** For `recent`: the routes and other work of the last {@link latestWorkMs}. */
+  /** For `recent`: the routes, other work and calls of the last {@link latestWorkMs}. */
   readonly latest?: readonly RouteCounts[] | undefined;
   /** For `totals`: the pools that a change of values has rebuilt. */
   readonly rebuilt?: readonly RebuiltPool[] | undefined;
@@ -111,7 +111,9 @@ export function requestSamplesOf(list: ConfigValue | undefined): readonly Reques
       ...(isList(work) && { work: work.slice(0, workRowsMax).flatMap(routeCountsOf).filter(isKnownWork) }),
       ...(isList(calls) && { calls: calls.slice(0, callRowsMax).flatMap(routeCountsOf).filter(isCall) }),
       ...(isCount(ms) && { ms }),
-      ...(isList(latest) && { latest: latest.slice(0, routeRowsMax + workRowsMax).flatMap(routeCountsOf) }),
+      ...(isList(latest) && {
+        latest: latest.slice(0, routeRowsMax + workRowsMax + callRowsMax).flatMap(routeCountsOf),
+      }),
       ...(isList(rebuilt) && {
         rebuilt: rebuilt.slice(0, requestLimits.namesPerKind).flatMap(rebuiltPoolOf),
       }),

@@ -1,3 +1,4 @@
+import { type NumberedRelease } from '@conclave/center-api';
 import { type StateView } from '@conclave/client';
 import {
   decodeSegment,
@@ -15,6 +16,7 @@ import { storeTimeout } from '../../platform/store/store-errors.js';
 import { type AppId } from '../declared/declared-builds.js';
 import { type FailedStarts, failedStartsIn } from './failed-starts.js';
 import { decodeMissing, missingForMs, type MissingReport } from './missing-report.js';
+import { type InForceByName } from './taken-releases.js';
 
 export const fleetRoot = '/conclave/fleet/';
 const timeoutMs = 5_000;
@@ -30,8 +32,8 @@ export type FleetRow =
   | {
       readonly kind: 'observed-failure';
       readonly id: NamespaceId;
-      readonly release: string;
-      readonly at: number;
+      /** Its own release, and the others that the same verdict blames. */
+      readonly blamed: readonly NumberedRelease[];
     }
   | ({ readonly kind: 'missing' } & MissingReport);
 
@@ -88,15 +90,16 @@ export class FleetRows {
     );
   }
 
-  /** The releases that have failed in a way that no report shows, by `app/namespace`. They are listed as long as a missing instance. */
-  async observedFailures(env: string): Promise<ReadonlyMap<string, string>> {
+  /** The namespaces, as `app/namespace`, whose current release has a failed verdict or has failed since, and is not cleared. */
+  async observedFailures(env: string, releases: InForceByName): Promise<ReadonlySet<string>> {
     const { entries } = await this.view();
-    const oldest = this.clock.wall() - missingForMs;
-    const failures = new Map<string, string>();
+    const isCurrent = (each: NumberedRelease): boolean =>
+      String(releases.get(formatRef(each))?.current?.release) === each.release;
+    const names = new Set<string>();
     for (const { value } of entries.values())
-      if (value.kind === 'observed-failure' && value.id.env === env && value.at > oldest)
-        failures.set(formatRef(value.id), value.release);
-    return failures;
+      if (value.kind === 'observed-failure' && value.id.env === env && value.blamed.every(isCurrent))
+        names.add(formatRef(value.id));
+    return names;
   }
 
   /** Includes an instance that has only just reported again. */
@@ -114,8 +117,9 @@ function rowOf(key: string, text: string): FleetRow {
   const id = { env: decodeSegment(env), app: decodeSegment(app) };
   if (key === stateKey(id)) return { kind: 'state', id, text, starts: failedStartsIn(text) };
   if (!namespace.startsWith('_') && instance === 'observed-failure') {
-    const { release, at } = JSON.parse(text) as { release: string; at: number };
-    return { kind: 'observed-failure', id: { ...id, namespace: decodeSegment(namespace) }, release, at };
+    const { release, blamed } = JSON.parse(text) as { release: string; blamed?: readonly NumberedRelease[] };
+    const own = { ...id, namespace: decodeSegment(namespace) };
+    return { kind: 'observed-failure', id: own, blamed: blamed ?? [{ ...own, release }] };
   }
   const instanceId = { ...id, instance: decodeSegment(instance) };
   if (key !== missingKey(instanceId)) throw new Error(`${key} is not a fleet row`);

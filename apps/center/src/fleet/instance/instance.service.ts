@@ -88,7 +88,7 @@ export class InstanceService {
     const scope = await this.scopeOf(principal, id.env);
     const progress = withObservedFailure(
       await this.instances.progress(id, scope),
-      await this.fleet.observedFailures(id.env),
+      await this.observedFailures(id.env),
     );
     const missing = await this.instances.missingReaders(id, scope);
     return missing.length === 0 ? progress : { ...progress, missing };
@@ -98,8 +98,8 @@ export class InstanceService {
   async troubledProgress(principal: Principal, env: string): Promise<readonly Progress[]> {
     principal.checkAnyRole();
     const troubled = await this.instances.troubledNames(env);
-    const observed = await this.fleet.observedFailures(env);
-    return this.allProgress(principal, env, undefined, new Set([...troubled, ...observed.keys()]));
+    const observed = await this.observedFailures(env);
+    return this.allProgress(principal, env, undefined, new Set([...troubled, ...observed]));
   }
 
   /**
@@ -140,8 +140,12 @@ export class InstanceService {
       principal.may('viewer', { env, ...ref }) &&
       !deletions.hides({ env, ...ref });
     const all = await this.instances.allProgress(env, isListed, await this.scopeOf(principal, env), names);
-    const observed = await this.fleet.observedFailures(env);
+    const observed = await this.observedFailures(env);
     return all.map((progress) => withObservedFailure(progress, observed));
+  }
+
+  private async observedFailures(env: string): Promise<ReadonlySet<string>> {
+    return this.fleet.observedFailures(env, await this.instances.inForce(env));
   }
 
   private async select(
@@ -174,10 +178,8 @@ export class InstanceService {
   }
 }
 
-function withObservedFailure(progress: Progress, failures: ReadonlyMap<string, string>): Progress {
-  return failures.get(formatRef(progress)) === progress.release
-    ? { ...progress, hasObservedFailure: true }
-    : progress;
+function withObservedFailure(progress: Progress, failures: ReadonlySet<string>): Progress {
+  return failures.has(formatRef(progress)) ? { ...progress, hasObservedFailure: true } : progress;
 }
 
 function refsOf(names: string): readonly NamespaceRef[] {

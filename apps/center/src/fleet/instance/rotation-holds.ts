@@ -91,10 +91,20 @@ export class RotationHolds {
 }
 
 /** Other failures stay in the reports for as long as they last. */
-function hasFailedWork({ requests, laterFailure, expectErrors }: VerdictRow): boolean {
+function hasFailedWork({
+  requests,
+  laterFailure,
+  expectErrors,
+  cleared,
+  mayBeIntended,
+}: VerdictRow): boolean {
+  if ((expectErrors ?? cleared) !== undefined) return false;
   const findings = [...(requests?.findings ?? []), ...(laterFailure?.findings ?? [])];
   return (
-    expectErrors === undefined &&
-    findings.some(({ signal, doubt }) => signal === 'server-errors' && doubt !== 'already-failing')
+    mayBeIntended === true ||
+    findings.some(
+      ({ signal, doubt, isBrokenAddress }) =>
+        isBrokenAddress === true || (signal === 'server-errors' && doubt !== 'already-failing'),
+    )
   );
 }

@@ -1,5 +1,6 @@
+import { type NumberedRelease } from '@conclave/center-api';
 import { compare, type Comparison, op, type StateView } from '@conclave/client';
-import { currentKey, encodeSegment, type NamespaceId, parseRef } from '@conclave/config-model';
+import { currentKey, decodeCurrent, encodeSegment, type NamespaceId, parseRef } from '@conclave/config-model';
 import { Injectable, type OnModuleInit } from '@nestjs/common';
 import { map } from 'rxjs';
 import { audited, centerActor } from '../../platform/audit-log/audit-entry.js';
@@ -56,18 +57,41 @@ interface Writes {
   readonly operations: readonly Write[];
 }
 
-/** Records failed work, or deaths after a release's verdict. No report shows them, so the progress needs a row. */
+/**
+ * Records a failed verdict, or a failure after the verdict. Reports may never show it, so the progress needs a row.
+ * It writes nothing once one of the releases has been replaced.
+ */
 export async function observedFailureWrites(
   client: StoreClient,
-  id: NamespaceId,
-  release: string,
+  env: string,
+  blamed: readonly NumberedRelease[],
   at: number,
 ): Promise<Writes> {
-  const { conditions, operations } = await auditOnce(client, id, release);
+  const releases = blamed.map(({ app, namespace, release }) => ({ app, namespace, release }));
+  if (!(await areCurrent(client, env, releases))) return { conditions: [], operations: [] };
+  const marks = releases.map(async ({ release, ...ref }): Promise<Writes> => {
+    const id = { env, ...ref };
+    const { conditions, operations } = await auditOnce(client, id, release);
+    const text = JSON.stringify({ release, at, blamed: releases.length > 1 ? releases : undefined });
+    return { conditions, operations: [...operations, op.put(observedFailureKey(id), text)] };
+  });
+  const parts = await Promise.all(marks);
   return {
-    conditions,
-    operations: [...operations, op.put(observedFailureKey(id), JSON.stringify({ release, at }))],
+    conditions: parts.flatMap((part) => part.conditions),
+    operations: parts.flatMap((part) => part.operations),
   };
+}
+
+export async function areCurrent(
+  { kv }: StoreClient,
+  env: string,
+  releases: readonly NumberedRelease[],
+): Promise<boolean> {
+  const results = releases.map(async ({ app, namespace, release }) => {
+    const current = await kv.get(currentKey({ env, app, namespace }));
+    return current !== null && String(decodeCurrent(current.text).release) === release;
+  });
+  return !(await Promise.all(results)).includes(false);
 }
 
 async function auditOnce({ kv }: StoreClient, id: NamespaceId, release: string): Promise<Writes> {

@@ -16,7 +16,7 @@ export interface StoredPast {
   readonly routes: readonly RouteCounts[];
   /** The time that they cover. */
   readonly ms?: number | undefined;
-  /** The failures of the last 15 s: for each kind, and for the names that had any. */
+  /** The failures of the last 15 s: for each kind and each call, and for the other names that had any. */
   readonly latest?: readonly (readonly [name: string, failed: RequestRatio])[] | undefined;
   /** Set when its work was failing in that time. */
   readonly isFailing?: true | undefined;
@@ -43,11 +43,15 @@ export interface StoredFinding extends RequestComparison {
   readonly signal: RequestSignal;
   /** Set when nothing shows that the change has caused it. */
   readonly doubt?: 'no-past' | 'already-failing' | undefined;
+  /** Set when the release has changed the address of these calls, and has turned them from working to failing. */
+  readonly isBrokenAddress?: true | undefined;
 }
 
 /** What the row of a rollout or a verdict keeps about work. */
 export interface StoredRequests {
   readonly pasts?: readonly StoredPast[] | undefined;
+  /** For a direct release: the calls in the baselines whose address it has changed, such as `call PAYMENT_URL`. */
+  readonly changedCalls?: readonly string[] | undefined;
   readonly apps?: readonly AppPoints[];
   readonly findings?: readonly StoredFinding[];
   /** The pauses that a user has resumed. */

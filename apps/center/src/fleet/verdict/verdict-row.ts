@@ -81,6 +81,7 @@ export interface StoredRestartWatch {
   readonly groups: readonly RestartGroup[];
   /** With the script in place of the build. */
   readonly pasts: readonly StoredPast[];
+  readonly changedCalls?: StoredRequests['changedCalls'];
   readonly startedWith: readonly NumberedRelease[];
   /** Set once the verdict and its follow-up have ended. */
   readonly hasBegun?: true | undefined;

@@ -33,7 +33,7 @@ export class VerdictRows {
     this.open$ = client.watch.state(openVerdictRoot, { codec });
   }
 
-  /** In the order of the releases. One without a policy has none. */
+  /** In the order of the releases. An automatic rollback and a promotion have none. */
   async of(releases: readonly NamedRelease[]): Promise<readonly (StoredVerdict | undefined)[]> {
     if (releases.length === 0) return [];
     const page = releases.slice(0, releasesPerRead);

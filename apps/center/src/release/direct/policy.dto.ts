@@ -9,7 +9,8 @@ const bakeMaxMs = 24 * 60 * 60_000;
 
 export class ReleasePolicyDto implements ReleasePolicy {
   @ApiPropertyOptional({
-    description: 'The percentage of instances that must apply the release. Default 100.',
+    description:
+      'The percentage of instances that must apply the release. Default: all, except those that were already failing.',
   })
   @IsAbsentOr()
   @IsNumber()

@@ -1,14 +1,16 @@
 import {
   CenterError,
+  type CreateRelease,
   defaultVerdictTimeoutMs,
   type EffectivePolicy,
+  type NumberedRelease,
   type ReleaseOutcome,
   type ReleasePolicy,
 } from '@conclave/center-api';
 import { op } from '@conclave/client';
 import { formatRef } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
-import { decodeEnvPolicy, policyKey } from '../../catalogue/env-policy-row.js';
+import { envPolicyOf, readStoredPolicy } from '../../catalogue/env-policy-row.js';
 import { Instances } from '../../fleet/instance/instances.js';
 import {
   encodeVerdictRow,
@@ -19,11 +21,13 @@ import {
 import { completedPolicy } from '../../pipeline/protection/request-row.js';
 import { type Proposal } from '../../pipeline/publishing/candidate.js';
 import { type Clearance, type CommitPart, type Released } from '../../pipeline/publishing/release-request.js';
+import { type Principal } from '../../platform/access/principal.js';
 import { audited } from '../../platform/audit-log/audit-entry.js';
 import { type StoredNamespace } from '../../platform/namespace/stored-namespace.js';
 import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
 import { type Write } from '../../platform/store/store-writer.js';
 import { Baselines } from '../verdict/baselines.js';
+import { ClearedFailures } from '../verdict/cleared-failures.js';
 
 export interface PlannedPolicy {
   /** The policy's part of the release's transaction. */
@@ -44,6 +48,7 @@ export class ReleasePolicies {
     private readonly client: StoreClient,
     private readonly instances: Instances,
     private readonly baselines: Baselines,
+    private readonly failures: ClearedFailures,
     private readonly clock: CenterClock,
   ) {}
 
@@ -51,16 +56,14 @@ export class ReleasePolicies {
   async plan(proposal: Proposal, replaced: Replaced): Promise<PlannedPolicy> {
     const { kind, env, caller, documents, skipRollback: comment, expectErrors } = proposal;
     const hasDefault =
-      kind === 'release' &&
-      decodeEnvPolicy((await this.client.kv.get(policyKey(env)))?.text).rollbackOnFailure;
+      kind === 'release' && envPolicyOf(await readStoredPolicy(this.client, env)).rollbackOnFailure;
     let policy = effectivePolicy(proposal, proposal.policy, hasDefault);
     const also: PlannedPolicy['also'] = async (numbers, clearance) => {
       policy = effectivePolicy(proposal, completedPolicy(proposal.policy, clearance.policy), hasDefault);
-      const operations: Write[] = [];
-      if (policy !== undefined) {
-        const row = await this.rowOf(proposal, policy, replaced, numbers);
-        operations.push(op.put(openVerdictRoot + verdictPath(env, numbers), encodeVerdictRow(row)));
-      }
+      const row = await this.rowOf(proposal, policy, replaced, numbers);
+      const operations: Write[] = [
+        op.put(openVerdictRoot + verdictPath(env, numbers), encodeVerdictRow(row)),
+      ];
       const drafts = documents.map(({ id }) => formatRef(id));
       if (hasDefault && comment !== undefined)
         operations.push(audited(caller.actor, { action: 'rollback-skipped', env, drafts, comment }));
@@ -70,7 +73,19 @@ export class ReleasePolicies {
         );
       return { conditions: [], operations };
     };
-    return { also, response: () => (policy === undefined || documents.length === 0 ? {} : { policy }) };
+    return { also, response: () => (documents.length === 0 ? {} : { policy }) };
+  }
+
+  /** For a request with nothing to release. Its `expectErrors` then applies to the current releases. */
+  async clearFailures(
+    caller: Principal,
+    { env, documents, expectErrors, dryRun }: CreateRelease,
+  ): Promise<{ readonly cleared?: readonly NumberedRelease[] }> {
+    if (expectErrors === undefined || dryRun === true) return {};
+    const cleared: NumberedRelease[] = [];
+    for (const { app, namespace } of documents)
+      cleared.push(...(await this.failures.clear(caller, { env, app, namespace }, expectErrors)));
+    return cleared.length === 0 ? {} : { cleared };
   }
 
   private async rowOf(
@@ -92,7 +107,7 @@ export class ReleasePolicies {
     const apps = new Set([...documents, ...readers.flat().map(({ id }) => id)].map(({ app }) => app));
     // A silent instance delays the baseline, and an undo must not wait.
     const baseline =
-      proposal.kind === 'release' ? await this.baselines.take(env, documents, readers.flat()) : {};
+      proposal.kind === 'release' ? await this.baselines.take(proposal, documents, readers.flat()) : {};
     return {
       ...baseline,
       expectErrors: proposal.expectErrors,
@@ -113,8 +128,7 @@ function effectivePolicy(
   { kind, env, skipRollback }: Proposal,
   requested: ReleasePolicy | undefined,
   hasDefault: boolean,
-): EffectivePolicy | undefined {
-  if (requested === undefined && !hasDefault) return undefined;
+): EffectivePolicy {
   const { percentage, timeoutMs, bakeMs, rollBack } = requested ?? {};
   if (rollBack === true && kind !== 'release')
     throw invalid(

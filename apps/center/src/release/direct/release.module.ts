@@ -7,6 +7,7 @@ import { KeysModule } from '../../pipeline/keys/keys.module.js';
 import { StoreModule } from '../../platform/store/store.module.js';
 import { EvidenceModule } from '../evidence/evidence.module.js';
 import { Baselines } from '../verdict/baselines.js';
+import { ClearedFailures } from '../verdict/cleared-failures.js';
 import { PipelineModule } from './pipeline.module.js';
 import { ReleasePolicies } from './release-policies.js';
 import { ReleaseController } from './release.controller.js';
@@ -26,7 +27,14 @@ import { RollbackService } from './rollback.service.js';
     EvidenceModule,
   ],
   controllers: [ReleaseController],
-  providers: [Baselines, ReleasedDocuments, ReleasePolicies, ReleaseService, RollbackService],
+  providers: [
+    Baselines,
+    ClearedFailures,
+    ReleasedDocuments,
+    ReleasePolicies,
+    ReleaseService,
+    RollbackService,
+  ],
   exports: [ReleasedDocuments, ReleasePolicies, RollbackService],
 })
 export class ReleaseModule {}

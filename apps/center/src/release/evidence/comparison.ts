@@ -1,6 +1,7 @@
 import { type RequestRatio, type RequestSignal } from '@conclave/center-api';
 import { type RequestCounts, requestOutcomes, workKindOf } from '@conclave/config-model';
-import { balancerMatches } from './balancer-signals.js';
+import { probeMatches } from './failed-probes.js';
+import { lostMatches } from './lost-work.js';
 import { longPast, type Past, pastMin } from './past.js';
 import { type Difference, durationOf, failuresOf, type Match, newest, type Period } from './periods.js';
 import { bound, rateOf, worseFrom } from './rates.js';
@@ -31,6 +32,16 @@ const latestMs = 1_900;
 /** Only the routes with requests in this time are compared. */
 const activeMs = 10_000;
 
+/** The rates of failed calls above which a changed address is broken, and below which the earlier one worked. */
+const brokenAddress = { now: 0.5, before: 0.05 };
+
+export interface ComparisonContext {
+  /** The calls whose address a direct release has changed. */
+  readonly changedCalls?: readonly string[] | undefined;
+  /** The periods of the app's other sampled instances that have the change. */
+  readonly peers?: readonly (readonly Period[])[];
+}
+
 /** One route in one period. */
 interface Cell {
   readonly ms: number;
@@ -44,7 +55,11 @@ interface Cell {
  *
  * @param periods oldest first.
  */
-export function compareRequests(periods: readonly Period[], past: Past | undefined): Comparison {
+export function compareRequests(
+  periods: readonly Period[],
+  past: Past | undefined,
+  { changedCalls = [], peers = [] }: ComparisonContext = {},
+): Comparison {
   // A shared outage must not be compared with the others' earlier, healthy time.
   const hasOthers = periods.at(-1)?.others !== undefined;
   const comparable = periods.filter(({ others }) => (others !== undefined) === hasOthers);
@@ -57,7 +72,8 @@ export function compareRequests(periods: readonly Period[], past: Past | undefin
   const matches = [...names]
     .filter((name) => workKindOf(name) !== 'probe')
     .flatMap((name) => matchesOn(name, comparable, past, withOthers))
-    .concat(balancerMatches(periods, past));
+    .map((match) => withBrokenAddress(match, changedCalls))
+    .concat(probeMatches(periods, past), lostMatches(periods, past, peers));
   const best = new Map<RequestSignal, Difference>();
   for (const { difference, isLasting } of matches) {
     const known = best.get(difference.signal);
@@ -68,6 +84,13 @@ export function compareRequests(periods: readonly Period[], past: Past | undefin
     differences: [...best.values()],
     suspected: matches.flatMap(({ difference, isLasting }) => (isLasting ? [] : difference)),
   };
+}
+
+function withBrokenAddress(match: Match, changedCalls: readonly string[]): Match {
+  const { route = allRoutes, canary, past } = match.difference;
+  const hasWorked = past !== undefined && rateOf(past) < brokenAddress.before;
+  if (!changedCalls.includes(route) || !hasWorked || rateOf(canary) <= brokenAddress.now) return match;
+  return { ...match, difference: { ...match.difference, isBrokenAddress: true } };
 }
 
 /** The stronger evidence takes precedence, and a name that has most of the affected work is shown. */

@@ -63,7 +63,7 @@ export function storedPast(
     ms: Math.max(0, ...samples.map(({ ms = 0 }) => ms)) || undefined,
     latest: routes
       .map(([name]) => [name, failuresIn(latest.get(name))] as const)
-      .filter(([name, { affected }]) => affected > 0 || isSum(name)),
+      .filter(([name, { affected }]) => affected > 0 || isSum(name) || isCall(name)),
     isFailing: wasFailing(tally, latest) || undefined,
   };
 }

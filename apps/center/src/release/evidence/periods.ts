@@ -1,8 +1,8 @@
 import { type RequestRatio } from '@conclave/center-api';
 import { type StoredFinding } from '../../fleet/verdict/stored-requests.js';
 import { sumOfRatios } from './rates.js';
-import { failuresIn } from './signals.js';
-import { type Tally } from './tally.js';
+import { failuresIn, measureOf, serverErrors } from './signals.js';
+import { allRoutes, noCounts, type Tally, totalOf } from './tally.js';
 
 /** The work between two responses of an instance that has the change. */
 export interface Period {
@@ -35,6 +35,13 @@ export function newest<T extends { readonly ms: number }>(
 
 export function durationOf(items: readonly { readonly ms: number }[]): number {
   return items.reduce((sum, { ms }) => sum + ms, 0);
+}
+
+/** The canary's work in these periods that has the signal of a finding, on its route. */
+export function affectedBy(finding: StoredFinding, periods: readonly Period[]): RequestRatio {
+  const { onCanary } = measureOf(finding) ?? serverErrors;
+  const counts = periods.map(({ canary }) => canary.get(finding.route ?? allRoutes) ?? noCounts);
+  return sumOfRatios(counts.map((each) => ({ affected: onCanary(each), total: totalOf(each) })));
 }
 
 export function failuresOf(

@@ -16,6 +16,8 @@ interface Totals {
 
 export interface CanaryHistory {
   readonly periods: Period[];
+  /** All its periods together, including those that are no longer kept. */
+  whole: Period;
   /** When the request began whose response ended the last period. */
   countedAt: number;
   /** What the others have served while the canary was silent. */
@@ -84,6 +86,7 @@ export class RequestHistory {
   private addCanary(canary: Counted, others: readonly Tally[], round: Round): Growth | undefined {
     const history: CanaryHistory = this.of(canary) ?? {
       periods: [],
+      whole: { ms: 0, canary: new Map(), others: undefined },
       countedAt: -Infinity,
       others: [],
       rebuilt: [],
@@ -99,6 +102,8 @@ export class RequestHistory {
       .filter(({ ageMs }) => ageMs <= round.now - round.changedAt);
     const tally = withQueriesOf(rebuilt, growth.tally);
     history.periods.push({ ms: growth.ms, canary: tally, others: history.others[0] });
+    const { whole } = history;
+    history.whole = { ...whole, ms: whole.ms + growth.ms, canary: sumOf([whole.canary, tally]) };
     history.periods.splice(0, history.periods.length - periodsMax);
     Object.assign(history, { countedAt: round.askedAt, others: [], rebuilt });
     return { ms: growth.ms, tally };

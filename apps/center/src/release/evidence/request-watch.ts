@@ -8,13 +8,14 @@ import {
 } from '../../fleet/verdict/stored-requests.js';
 import { type CenterClock } from '../../platform/runtime/runtime.js';
 import { compareRequests } from './comparison.js';
+import { missingIn } from './lost-work.js';
 import { Pasts } from './past.js';
-import { type Difference, type Period } from './periods.js';
+import { affectedBy, type Difference, type Period } from './periods.js';
 import { RequestHistory, type Round } from './request-history.js';
 import { type RequestProbes } from './request-probes.js';
 import { type Change, type Counted, type Sampled } from './sampling.js';
 import { joined, strengthOf, withFindings, withPoint } from './stored-evidence.js';
-import { noCounts, servedIn, sumOf, type Tally, totalOf } from './tally.js';
+import { allRoutes, noCounts, servedIn, sumOf, type Tally, totalOf } from './tally.js';
 import { workSummary } from './work-summary.js';
 
 /** Decisions come once a second, a little early or late. */
@@ -87,6 +88,25 @@ export class RequestWatch {
     };
   }
 
+  /** A finding keeps the counts with which it was found. This gives it those of its instance's whole time with the change. */
+  recounted(finding: StoredFinding, { sample, stored }: Change): StoredFinding {
+    const { app, instance, route = allRoutes } = finding;
+    const canary = sample
+      .flatMap((group) => group.canaries)
+      .find((each) => each.app === app && each.instance === instance);
+    const whole = canary && this.history.of(canary)?.whole;
+    if (canary === undefined || whole === undefined) return finding;
+    const own = new Pasts(stored?.pasts).of([canary])?.own;
+    const ratio =
+      finding.signal === 'lost-traffic'
+        ? own && missingIn([whole], route, own)
+        : affectedBy(finding, [whole]);
+    // An earlier driver or process may have counted more.
+    return ratio !== undefined && ratio.affected >= finding.canary.affected
+      ? { ...finding, canary: ratio }
+      : finding;
+  }
+
   /** True when the evidence is worth a write of its own. */
   isDue(stored: StoredRequests | undefined, current: StoredRequests | undefined): boolean {
     const strengthsOf = (evidence?: StoredRequests): string =>
@@ -139,20 +159,32 @@ export class RequestWatch {
     const round = { samples, askedAt: this.askedAt, now: this.clock.wall(), changedAt: beganAt };
     this.silent = canaries.map(processOf).filter((process) => !samples.has(process));
     const pasts = new Pasts(stored?.pasts);
-    const suspicions = sample.map((group) => this.take(group, pasts, round));
+    for (const group of sample) this.count(group, pasts, round);
+    const suspicions = sample.map((group) => this.compare(group, pasts, canaries, stored?.changedCalls));
     // Without a comparison, this round cannot end a suspicion.
     const isIncomplete = others.some((other) => !samples.has(processOf(other)));
     this.isSuspicious = suspicions.includes(true) || (isIncomplete && this.isSuspicious);
   }
 
-  /** Compares each canary, and then the failures of all together. @returns true for a suspicion beyond the findings. */
-  private take(group: Sampled, pasts: Pasts, round: Round): boolean {
-    const { app, canaries } = group;
-    const pooled = canaries.filter((canary) => pasts.of([canary])?.isFailing === false);
-    const period = this.history.add(group, pooled, round);
+  private count(group: Sampled, pasts: Pasts, round: Round): void {
+    const period = this.history.add(group, pooledOf(group, pasts), round);
     if (period !== undefined) this.note(group, period, round.now);
+  }
+
+  /** Compares each canary, and then the failures of all together. @returns true for a suspicion beyond the findings. */
+  private compare(
+    group: Sampled,
+    pasts: Pasts,
+    allCanaries: readonly Counted[],
+    changedCalls: StoredRequests['changedCalls'],
+  ): boolean {
+    const { app, canaries } = group;
+    const pooled = pooledOf(group, pasts);
     const suspected = canaries.flatMap((canary) => {
-      const comparison = compareRequests(this.periodsOf(canary), pasts.of([canary]));
+      const peers = allCanaries
+        .filter((each) => each.app === app && each !== canary)
+        .map((each) => this.periodsOf(each));
+      const comparison = compareRequests(this.periodsOf(canary), pasts.of([canary]), { changedCalls, peers });
       this.record(comparison.differences, canary.instance, [canary]);
       return comparison.suspected;
     });
@@ -203,6 +235,10 @@ export class RequestWatch {
       checks: this.checks.get(app) ?? stored.checks,
     };
   }
+}
+
+function pooledOf({ canaries }: Sampled, pasts: Pasts): readonly Counted[] {
+  return canaries.filter((canary) => pasts.of([canary])?.isFailing === false);
 }
 
 /** The failed queries of rebuilt pools also explain the requests and jobs that fail with them. */

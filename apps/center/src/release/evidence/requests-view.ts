@@ -16,7 +16,7 @@ export const exercisedFrom = 20;
 
 /** Of another team's app, only the signal is shown. */
 export function findingView(
-  { signal, doubt: _, ...comparison }: StoredFinding,
+  { signal, doubt: _, isBrokenAddress: __, ...comparison }: StoredFinding,
   canView: (app: string) => boolean,
 ): Omit<RequestFinding, 'effect'> {
   return { signal, ...(canView(comparison.app) && { comparison }) };

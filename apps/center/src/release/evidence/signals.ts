@@ -5,7 +5,8 @@ import {
   type RequestCounts,
   requestOutcomes,
 } from '@conclave/config-model';
-import { isCall, isSum, noCounts, sumBetween, totalOf } from './tally.js';
+import { type StoredFinding } from '../../fleet/verdict/stored-requests.js';
+import { allRoutes, isCall, isSum, noCounts, sumBetween, totalOf } from './tally.js';
 
 /** How one signal is read from counts. */
 export interface Measure {
@@ -75,6 +76,21 @@ const workMeasures: readonly Measure[] = [
 ];
 
 const failedCalls = outcome('failed-calls', 0.03, (counts) => counts[requestOutcomes.clientError]!);
+
+/** The measure that has produced a finding. Undefined for lost work. */
+export function measureOf({
+  signal,
+  route = allRoutes,
+  slowerThanMs,
+  ignoresNotFound,
+}: StoredFinding): Measure | undefined {
+  return measuresOf(route).find(
+    (each) =>
+      each.signal === signal &&
+      each.slowerThanMs === slowerThanMs &&
+      each.ignoresNotFound === ignoresNotFound,
+  );
+}
 
 /** The sum of all calls is only the baseline of a new name, because calls without a config key must not stop a change. */
 export function measuresOf(name: string): readonly Measure[] {

@@ -1,6 +1,6 @@
-import { otherCalls } from '@conclave/config-model';
 import { type AppPoints, type StoredFinding, type StoredPoint } from '../../fleet/verdict/stored-requests.js';
 import { type Difference } from './periods.js';
+import { severityOf } from './severity.js';
 import { plus } from './tally.js';
 
 // These bound what the evidence adds to a row.
@@ -8,9 +8,11 @@ const pointsMax = 40;
 const appsMax = 20;
 
 /** How well a difference shows that the change has caused it. */
-export function strengthOf({ doubt, others, route }: Difference): number {
-  if (doubt !== undefined || route === otherCalls) return 0;
-  return others === undefined ? 1 : 2;
+export function strengthOf(difference: Difference): number {
+  const severity = severityOf(difference);
+  if (severity === 'warning') return 0;
+  if (severity === 'broken-address') return 3;
+  return difference.others === undefined ? 1 : 2;
 }
 
 /** The first finding of an app and signal stays, unless a later one is stronger. A doubtful one gets the newer counts. */

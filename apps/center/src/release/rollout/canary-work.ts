@@ -1,5 +1,4 @@
-import { type RequestFinding, type RequestSignal } from '@conclave/center-api';
-import { otherCalls } from '@conclave/config-model';
+import { type RequestFinding } from '@conclave/center-api';
 import { runsGray } from '../../fleet/instance/reported-releases.js';
 import { buildOf, identityOf, nameOf, processOf } from '../../fleet/processes/identity.js';
 import { type StoredFinding } from '../../fleet/verdict/stored-requests.js';
@@ -7,6 +6,7 @@ import { groupedBy } from '../../platform/namespace/link-graph.js';
 import { type EvidenceSources } from '../evidence/evidence-sources.js';
 import { mergedPasts, workIn } from '../evidence/past.js';
 import { acrossBuilds, type Change, type Sampled } from '../evidence/sampling.js';
+import { severityOf } from '../evidence/severity.js';
 import { taskPasts } from '../evidence/task-pasts.js';
 import { isEligible, keepsStartupValues, outsideOf } from './cohort.js';
 import { type Reader } from './readers.js';
@@ -15,21 +15,17 @@ import { type Canary, type RolloutProgress, type RolloutRow } from './rollout-ro
 /** How many further instances are asked for their work when a canary is idle. */
 const askedMax = 20;
 
-/** These pause a rollout without other instances to compare with. Often one worker makes all calls of a kind. */
-const signalsOfOwnBaseline: readonly RequestSignal[] = ['lost-traffic', 'failed-calls'];
-
 /** What a finding about the canaries' work does to their rollout. */
 export function effectOf(
   { expectErrors, pausesOnRequests, progress }: RolloutRow,
-  { signal, route, others, doubt }: StoredFinding,
+  finding: StoredFinding,
 ): RequestFinding['effect'] {
   if (expectErrors !== undefined) return 'expected';
-  if (doubt !== undefined) return 'no-others';
-  if (signal === 'server-errors') return 'stops';
-  if (route === otherCalls) return 'no-key';
-  if (others === undefined && !signalsOfOwnBaseline.includes(signal)) return 'no-others';
+  const severity = severityOf(finding);
+  if (severity === 'warning') return finding.doubt === undefined ? 'no-key' : 'no-others';
+  if (severity === 'failure') return 'stops';
   if (pausesOnRequests !== true) return 'no-pause';
-  return progress.requests?.accepted?.includes(signal) === true ? 'accepted' : 'stops';
+  return progress.requests?.accepted?.includes(finding.signal) === true ? 'accepted' : 'stops';
 }
 
 /** Takes the baseline of the canaries that the stored row does not have yet, before they get the change. */

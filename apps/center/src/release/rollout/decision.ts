@@ -1,5 +1,6 @@
 import { isRequestSignal, requestComparisonText, type RolloutHold } from '@conclave/center-api';
 import { type StoredFinding } from '../../fleet/verdict/stored-requests.js';
+import { severityOf } from '../evidence/severity.js';
 import { orderedRules } from '../ordered-rules.js';
 import { failuresOf, holdMs, isGone, isLost, type Observation, reasonOf } from './assessment.js';
 import { keepsStartupValues, membersOf, outsideOf, withRestartNeeded } from './cohort.js';
@@ -35,7 +36,7 @@ const failureRules = orderedRules<Situation, Decision>({
     return rejected && abort(reasonOf('rejected', rejected));
   },
   'so do server errors, because their comparison has considered the other instances': ({ findings }) => {
-    const finding = findings.find(({ signal }) => signal === 'server-errors');
+    const finding = findings.find((each) => severityOf(each) === 'failure');
     return finding && abort(reasonOfFinding(finding));
   },
   'an outage of the store begins a hold': (facts) => !facts.isLive && hold(facts, 'store-outage', holdMs),

@@ -171,8 +171,7 @@ export class FrozenDrafts {
         id,
         frozen,
         newer,
-        // A user who aborts a rollout knows what returns to the draft.
-        row.end?.reason?.code === 'user' ? undefined : row.id,
+        row.id,
       );
       if ('problem' in restoration) this.problems.set(version, restoration.problem);
       return restoration;

@@ -61,7 +61,7 @@ export async function restoredDraft(
   id: NamespaceId,
   aborted: DraftRow,
   newer: DraftRow | undefined,
-  rollout: string | undefined,
+  rollout: string,
 ): Promise<Restoration> {
   if (newer !== undefined && problemOf(newer) !== undefined)
     return { problem: 'the newer draft has a syntax error; correct or discard that draft' };
@@ -73,8 +73,7 @@ export async function restoredDraft(
       problem: 'the newer draft has an incompatible format or order of bases; release or discard that draft',
     };
   const edited = newer && { ...newer, ...versionOf(await withRelease(context.client, stored, newer)) };
-  const marks =
-    rollout === undefined ? undefined : marksOf(stored, rollout, { frozen, newer: edited, draft });
+  const marks = marksOf(stored, rollout, { frozen, newer: edited, draft });
   const marked = marks === undefined ? draft : { ...draft, aborted: marks };
   const row = { key: draftKey(id), value: encodeDraft(marked) };
   if (draft === aborted || (byteLength(draft.content) <= documentBytesMax && bytesOf([row]) <= draftBytesMax))

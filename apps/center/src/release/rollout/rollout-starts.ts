@@ -21,7 +21,7 @@ import {
   formatRef,
 } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
-import { decodeEnvPolicy, policyKey } from '../../catalogue/env-policy-row.js';
+import { envPolicyOf, readStoredPolicy } from '../../catalogue/env-policy-row.js';
 import { DeclaredUse } from '../../fleet/declared/declared-use.js';
 import { Instances } from '../../fleet/instance/instances.js';
 import { readInForce } from '../../pipeline/publishing/in-force.js';
@@ -121,7 +121,7 @@ export class RolloutStarts {
       ...withRestartNeeded(empty.progress, needingRestart(groups, readers.of(reports))),
       unaffectedBuilds: await this.unaffected(request, empty, readers),
     };
-    const policy = decodeEnvPolicy((await this.client.kv.get(policyKey(request.env)))?.text);
+    const policy = envPolicyOf(await readStoredPolicy(this.client, request.env));
     const row: RolloutRow = {
       ...empty,
       approval,

@@ -138,6 +138,7 @@ export class RolloutService {
         preflight,
         allowMissingKeys,
         expectErrors,
+        includeOthers: create.includeOthers,
         comment: request.comment,
       } as const;
       const row = await this.starts

@@ -115,7 +115,9 @@ function withLossesExcused(situation: Situation): Situation {
 export function resumed(situation: Situation): Situation {
   const progress = withoutExplained(situation.progress, situation.tasks);
   const changes = { ...progress, hold: undefined, isConfirming: undefined };
-  return withoutLeavers(withoutFinishedTasks(updated(situation, changes, { hold: undefined })));
+  // A canary that turns out to be a task may still have been a young server that the change has stopped.
+  const finishStep = progress === situation.progress ? situation.memory.finishStep : progress.step;
+  return withoutLeavers(withoutFinishedTasks(updated(situation, changes, { hold: undefined, finishStep })));
 }
 
 /** The bake continues without them, and they need no replacement. */

@@ -12,6 +12,7 @@ import {
   judgeInstance,
   stateOfRelease,
 } from '@conclave/center-api';
+import { includesRef } from '../../platform/namespace/dependents.js';
 import { append } from '../../platform/namespace/link-graph.js';
 
 const namedMax = 5;
@@ -32,6 +33,7 @@ export function fleetIssues(
   running: ReadonlySet<string> = new Set(),
 ): readonly StatusIssue[] {
   const unhealthy = instances.filter((each) => isIn(each, 'unhealthy'));
+  const lostFailed = lost.filter(({ failed = 0 }) => failed > 0);
   return [
     ...listedStates.flatMap((state) => {
       const byApp = new Map<string, Instance[]>();
@@ -42,8 +44,8 @@ export function fleetIssues(
     }),
     ...electionIssues(instances),
     ...progress.flatMap((each) => releaseIssues(each, each.failed ? countFailed(unhealthy, each) : 0)),
-    ...progress.flatMap(unreportedFailures),
-    ...lost.flatMap((each) =>
+    ...progress.filter((each) => !includesRef(lostFailed, each)).flatMap(unreportedFailures),
+    ...lostFailed.flatMap((each) =>
       releaseIssues(each, 0).filter((issue) => issue.kind === 'release' && issue.state === 'failed'),
     ),
   ];
@@ -121,12 +123,14 @@ function instancesIssue(
   };
 }
 
-/** Failed starts, deaths and failed work are in no running instance's report. */
+/** Failed starts and failed verdicts are in no running instance's report. */
 function unreportedFailures(progress: Progress): readonly StatusIssue[] {
-  const { app, namespace, release, applied, failedStarts, hasObservedFailure } = progress;
+  const { app, namespace, release, applied, rejected, failedStarts, hasObservedFailure } = progress;
   const issue = { kind: 'release', app, namespace, release, severity: 'error', state: 'failed' } as const;
   if (failedStarts !== undefined) return [{ ...issue, cause: 'starts', count: failedStarts }];
-  return hasObservedFailure === true ? [{ ...issue, cause: 'observed', count: applied }] : [];
+  return hasObservedFailure === true && rejected === 0
+    ? [{ ...issue, cause: 'observed', count: applied }]
+    : [];
 }
 
 function releaseIssues(progress: Progress, reportedAsUnhealthy: number): readonly StatusIssue[] {

@@ -7,9 +7,13 @@ import { failedNames } from '../../fleet/instance/troubles.js';
 import { buildOf, identityOf, nameOf } from '../../fleet/processes/identity.js';
 import { type Process } from '../../fleet/processes/lifecycle.js';
 import { type EarlierDeath, type StoredDocument, type VerdictRow } from '../../fleet/verdict/verdict-row.js';
+import { Changes } from '../../pipeline/changes/changes.js';
+import { type Proposal } from '../../pipeline/publishing/candidate.js';
+import { Principal } from '../../platform/access/principal.js';
 import { EvidenceSources } from '../evidence/evidence-sources.js';
 import { acrossBuilds, countedOf } from '../evidence/sampling.js';
 import { taskPasts } from '../evidence/task-pasts.js';
+import { changedCalls, configuredCalls } from './changed-calls.js';
 
 const endsMax = 100;
 
@@ -18,10 +22,13 @@ export type Baseline = Pick<VerdictRow, 'requests' | 'earlierDeaths' | 'taskBuil
 /** Finds out how the readers are doing just before a release, which may restart or crash them. */
 @Injectable()
 export class Baselines {
-  constructor(private readonly sources: EvidenceSources) {}
+  constructor(
+    private readonly sources: EvidenceSources,
+    private readonly changes: Changes,
+  ) {}
 
   async take(
-    env: string,
+    { env, documents: proposed }: Proposal,
     documents: readonly StoredDocument[],
     readers: readonly Report[],
   ): Promise<Baseline> {
@@ -39,8 +46,12 @@ export class Baselines {
     const hadPrevious = ({ last }: Process): boolean => ranPrevious(last, documents);
     const crashes = history.crashesIn(env).filter(hadPrevious);
     const tasks = history.tasksIn(env).filter((end) => isOwn(end.last) && hadPrevious(end));
+    const allPasts = [...pasts, ...taskPasts(tasks)];
+    const calls = configuredCalls(allPasts);
+    const effective =
+      calls.length === 0 ? [] : await this.changes.ofProposal(Principal.anybody, env, proposed);
     return {
-      requests: { pasts: [...pasts, ...taskPasts(tasks)] },
+      requests: { pasts: allPasts, changedCalls: changedCalls(calls, effective) },
       earlierDeaths: crashes
         .sort((a, b) => Number(isOwn(b.last)) - Number(isOwn(a.last)) || b.since - a.since)
         .slice(0, endsMax)

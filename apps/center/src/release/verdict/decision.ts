@@ -9,6 +9,7 @@ import { bakedMs, isBaked, isOverdue, nextBake, nextDeadline, shortHoldMs } from
 import { type Findings, flat, hasCrashed, isOwn, wasFailing } from './findings.js';
 import { withEvidence } from './grouped-findings.js';
 import { type Finding } from './process-result.js';
+import { hasWorseWork } from './release-work.js';
 
 const mostUrgentFirst = ['failed', 'timed-out', 'pending', 'superseded', 'untested', 'working'] as const;
 
@@ -44,10 +45,27 @@ export function decide(before: VerdictRow, observation: Observation): Decision {
     : { ...withEvidence(before, findings, counted), deadline: nextDeadline(before, all) };
   const row = { ...seen, state: stateOfRelease(seen, counted, observation) };
   if (isFailedVerdict(row.state)) return rollbackRules(failureOf(row, observation));
-  if (isReplaced) return kept(row);
+  if (isReplaced) return kept(withoutUnprovenSuccess(row));
   const decision = afterBake(row, all, row.state !== 'pending');
+  if (decision.needsProof === true && hasWorseWork(row)) return failedForWorseWork(decision);
   const isUsed = all.some(({ isUnused }) => isUnused !== true);
-  return { ...decision, needsFollowUp: isUsed && bakedMs(decision.row) < defaultVerdictBakeMs };
+  return {
+    ...decision,
+    row: withoutUnprovenSuccess(decision.row),
+    needsFollowUp: isUsed && bakedMs(decision.row) < defaultVerdictBakeMs,
+  };
+}
+
+/** Maintenance mode and a revoked key are meant, so this never rolls back. It waits for the bake's end, so that a failure still can. */
+function failedForWorseWork({ row, ...decision }: Decision): Decision {
+  const notRolledBack = row.policy.rollBack === 'never' ? undefined : 'not-caused';
+  return { ...decision, row: { ...row, state: 'failed', mayBeIntended: true, notRolledBack } };
+}
+
+/** A crash is tolerated only because the restarted bake leaves time for a second one. */
+function withoutUnprovenSuccess(row: VerdictRow): VerdictRow {
+  const isCutOff = row.bake?.isRestarted === true && bakedMs(row) < row.bake.ms;
+  return row.state === 'working' && isCutOff ? { ...row, state: 'untested' } : row;
 }
 
 /** The state of one namespace, by these findings. */
@@ -117,13 +135,13 @@ function isFailedOrStuck({ deadline, observedMs }: VerdictRow, { state, cause }:
   return cause === 'handler' || cause === 'resource';
 }
 
-/** The environment's default ignores instances that were already failing, unless all were, or it has a percentage. */
+/** Instances that were already failing are ignored, unless all were, or the policy has a percentage. */
 function countedFindings(
   { policy }: VerdictRow,
   all: readonly Finding[],
   seen: Observation,
 ): readonly Finding[] {
-  const ignoresFailing = policy.rollBack === 'default' && policy.percentage === undefined && seen.hasBaseline;
+  const ignoresFailing = policy.percentage === undefined && seen.hasBaseline;
   if (!ignoresFailing || all.every(wasFailing)) return all;
   return all.filter((each) => !wasFailing(each) || hasPassed(each));
 }
@@ -143,7 +161,7 @@ function stateOfRelease(row: VerdictRow, counted: Findings, observation: Observa
 
 /** A newer release ends a bake with the evidence so far. It may be a hotfix, so any sign of failure prevents a success. */
 function stateOfReplaced(row: VerdictRow, { evidence }: StoredDocument, seen: Observation): VerdictState {
-  const isSuspect = seen.isUndone || seen.hasSuspicion || evidence.some(hasCrashed);
+  const isSuspect = seen.isUndone || seen.hasSuspicion || hasWorseWork(row) || evidence.some(hasCrashed);
   const isUnsettled = evidence.some(({ state }) => state === 'failed' || state === 'pending');
   return isSuspect || isUnsettled || bakedMs(row) < shortHoldMs ? 'superseded' : successOf(evidence);
 }

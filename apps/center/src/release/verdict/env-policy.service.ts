@@ -2,7 +2,13 @@ import { type EnvPolicy } from '@conclave/center-api';
 import { compare, op } from '@conclave/client';
 import { Injectable } from '@nestjs/common';
 import { Catalogue } from '../../catalogue/catalogue.js';
-import { decodeEnvPolicy, encodeEnvPolicy, policyKey } from '../../catalogue/env-policy-row.js';
+import {
+  encodePolicyRow,
+  envPolicyOf,
+  policyKey,
+  readStoredPolicy,
+  withSetting,
+} from '../../catalogue/env-policy-row.js';
 import { type Principal } from '../../platform/access/principal.js';
 import { audited } from '../../platform/audit-log/audit-entry.js';
 import { checkNotDeleted, notDeleted } from '../../platform/namespace/deleted.js';
@@ -29,7 +35,7 @@ export class EnvPolicyService {
   async read(principal: Principal, env: string): Promise<EnvPolicy> {
     principal.check('viewer', [{ env }]);
     await this.catalogue.require({ kind: 'env', env }, principal);
-    return shown(decodeEnvPolicy((await this.client.kv.get(policyKey(env)))?.text));
+    return envPolicyOf(await readStoredPolicy(this.client, env));
   }
 
   /** A setting that is not given stays as it is. */
@@ -39,25 +45,22 @@ export class EnvPolicyService {
     const key = policyKey(env);
     return this.writer.retry('the policy', async () => {
       await checkNotDeleted(this.client, [{ env }]);
-      const entry = await this.client.kv.get(key);
-      const before = decodeEnvPolicy(entry?.text);
+      const stored = await readStoredPolicy(this.client, env);
+      const before = envPolicyOf(stored);
       const changed = settings.filter((name) => (change[name] ?? before[name]) !== before[name]);
-      if (changed.length === 0) return shown(before);
-      const after = { ...before, ...Object.fromEntries(changed.map((name) => [name, !before[name]])) };
+      if (changed.length === 0) return before;
+      const next = changed.reduce((policy, name) => withSetting(policy, name, !before[name]), stored);
+      const after = envPolicyOf(next);
       const revision = await this.writer.commit(
-        [compare.modRevision(key).equals(entry?.modRevision ?? 0n), ...notDeleted({ env })],
+        [compare.modRevision(key).equals(stored.revision), ...notDeleted({ env })],
         [
-          op.put(key, encodeEnvPolicy(after)),
+          op.put(key, encodePolicyRow(next.row)),
           ...changed.map((name) =>
             audited(principal.actor, { action: actions[name][after[name] ? 1 : 0], env }),
           ),
         ],
       );
-      return revision === undefined ? undefined : shown(after);
+      return revision === undefined ? undefined : after;
     });
   }
-}
-
-function shown({ rollbackOnFailure, pauseOnWorseRequests }: EnvPolicy): EnvPolicy {
-  return { rollbackOnFailure, pauseOnWorseRequests };
 }

@@ -3,6 +3,7 @@ import { type StoredVerdict, type VerdictRow } from '../../fleet/verdict/verdict
 import { readRelease } from '../../platform/namespace/stored-namespace.js';
 import { type DriverView } from '../evidence/driver-view.js';
 import { LivenessProbe } from '../evidence/liveness-probe.js';
+import { type Change } from '../evidence/sampling.js';
 import { isBaked, isOverdue } from './bake.js';
 import { decide, type Decision } from './decision.js';
 import { Observer, type Seen } from './observer.js';
@@ -64,7 +65,7 @@ export class ObservedRelease {
     const isUndone = await this.isUndone(seen);
     const decision = decide(observer.row, { ...seen, isUndone, hasSuspicion: observer.work.hasSuspicion });
     const { row, needsProof } = decision;
-    observer.row = { ...row, state: 'pending', notRolledBack: undefined };
+    observer.row = { ...row, state: 'pending', notRolledBack: undefined, mayBeIntended: undefined };
     if (row.state !== 'pending' && needsProof !== true) {
       if (isFailedVerdict(row.state)) this.failure = decision;
       return decision;
@@ -73,10 +74,18 @@ export class ObservedRelease {
     if (row.state === 'pending') probe.reset();
     const isProbing = row.state !== 'pending' && !isConfirmed && this.keepProbing(row, seen);
     const awaitsCounts = !isOverdue(row) && observer.work.outstanding(change) !== undefined;
-    if (row.state !== 'pending' && !isProbing && !awaitsCounts) return this.withRestartWatch(decision, seen);
+    if (row.state !== 'pending' && !isProbing && !awaitsCounts)
+      return this.withRestartWatch(this.withWholeCounts(decision, change), seen);
     this.isConfirming = row.state !== 'pending';
     observer.work.follow(change);
     return undefined;
+  }
+
+  private withWholeCounts(decision: Decision, change: Change): Decision {
+    const { row } = decision;
+    if (row.requests?.findings === undefined) return decision;
+    const findings = row.requests.findings.map((each) => this.observer.work.recounted(each, change));
+    return { ...decision, row: { ...row, requests: { ...row.requests, findings } } };
   }
 
   /** A release that has passed is watched further if processes will first run some of its values after a restart. */

@@ -11,7 +11,7 @@ import { isOverdue } from './bake.js';
 import { type Observation } from './decision.js';
 import { withEarlierStates } from './earlier-state.js';
 import { findingsOf } from './findings.js';
-import { type ProcessResult, processResult } from './process-result.js';
+import { isUnsupported, type ProcessResult, processResult } from './process-result.js';
 import { sampleOf, withWork } from './release-work.js';
 
 const catchUpMs = 50;
@@ -74,16 +74,27 @@ export class Observer {
     const reports = Array.from(processes.values(), ({ active }) => active);
     const pasts = new Pasts(this.row.requests?.pasts);
     const moment = { ...this.row, inForce, isOverdue: this.row.state === 'pending' && isOverdue(this.row) };
+    const unsupported = new Map<string, number | undefined>();
     const appsOf = async (document: StoredDocument): Promise<(readonly ProcessResult[])[] | undefined> => {
       const name = formatRef(document);
       if (String(inForce.get(name)?.current?.release) !== document.release) return undefined;
       const readers = await instances.readers(this.row.env, [document], reports);
       const all = readers.flatMap(({ row }) => processResult(processes.get(row)!, name, moment) ?? []);
+      unsupported.set(
+        name,
+        readers.filter(({ row }) => isUnsupported(processes.get(row)!, name, inForce)).length || undefined,
+      );
       const subject = { row: this.row, document, pasts };
       return [...groupedBy(all, ({ app }) => app).values()].map((each) => withEarlierStates(each, subject));
     };
     const found = await Promise.all(documents.map(appsOf));
-    this.row = { ...this.row, requests: this.work.evidence(this.row.requests) };
+    this.row = {
+      ...this.row,
+      documents: this.row.documents.map((each) =>
+        unsupported.has(formatRef(each)) ? { ...each, unsupported: unsupported.get(formatRef(each)) } : each,
+      ),
+      requests: this.work.evidence(this.row.requests),
+    };
     const results = found.flatMap((apps) => apps?.flat() ?? []);
     const sample = sampleOf(this.row, results);
     const findings = found.map((apps) => apps && withWork(findingsOf(apps), this.row, sample, this.work));

@@ -111,6 +111,13 @@ export function processResult(
   return { ...result, ageMs: at.observedMs - process.since, ...endRules({ ...at, name, process, result }) };
 }
 
+/** True for a running process whose report cannot show what it does with the namespace. */
+export function isUnsupported(process: ReplayedProcess, name: string, inForce: InForceByName): boolean {
+  return (
+    isRunning(process.state) && stateOfReport(process.active, inForce).taken.get(name)?.state === 'unknown'
+  );
+}
+
 function lost({ process, result }: End, state: Finding['state']): EndResult {
   const isMissing = result.cause === 'not-received' && process.state === 'silent';
   return { presence: 'lost', state, cause: isMissing ? 'missing' : 'crashed' };

@@ -2,7 +2,7 @@ import { type Verdict } from '@conclave/center-api';
 import { workKindOf } from '@conclave/config-model';
 import { type StoredFinding } from '../../fleet/verdict/stored-requests.js';
 import { type VerdictRow } from '../../fleet/verdict/verdict-row.js';
-import { failuresOf, newest } from '../evidence/periods.js';
+import { affectedBy, newest } from '../evidence/periods.js';
 import { rateOf, sumOfRatios } from '../evidence/rates.js';
 import { type RequestWatch } from '../evidence/request-watch.js';
 import { type Counted } from '../evidence/sampling.js';
@@ -30,17 +30,14 @@ export function recoveryOf(
   return (['continues', 'unknown'] as const).find((result) => results.includes(result)) ?? 'ended';
 }
 
-function recoveryFrom(
-  { app, instance, route = allRoutes, canary, past }: StoredFinding,
-  sample: readonly Counted[],
-  watch: RequestWatch,
-): Recovery {
+function recoveryFrom(finding: StoredFinding, sample: readonly Counted[], watch: RequestWatch): Recovery {
+  const { app, instance, route = allRoutes, canary, past } = finding;
   const ofApp = sample.filter((each) => each.app === app);
   const same = ofApp.filter((each) => each.instance === instance);
   const histories = (same.length > 0 ? same : ofApp).map((each) => watch.periodsOf(each));
   const needed = workKindOf(route) === 'probe' ? 1 : expectedFailures / rateOf(canary);
   const latest = windowsMs
-    .map((ms) => sumOfRatios(histories.map((periods) => failuresOf(newest(periods, ms, 1), 'canary', route))))
+    .map((ms) => sumOfRatios(histories.map((periods) => affectedBy(finding, newest(periods, ms, 1)))))
     .find(({ total }) => total >= needed);
   if (latest === undefined) return 'unknown';
   return rateOf(latest) <= rateOf(past) + (rateOf(canary) - rateOf(past)) / 4 ? 'ended' : 'continues';

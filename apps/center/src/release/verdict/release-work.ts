@@ -5,25 +5,36 @@ import { type StoredFinding } from '../../fleet/verdict/stored-requests.js';
 import { type VerdictRow } from '../../fleet/verdict/verdict-row.js';
 import { groupedBy } from '../../platform/namespace/link-graph.js';
 import { Pasts, probesMin } from '../evidence/past.js';
-import { durationOf, failuresOf, type Period } from '../evidence/periods.js';
+import { affectedBy, durationOf, failuresOf, type Period } from '../evidence/periods.js';
 import { rateOf } from '../evidence/rates.js';
 import { type RequestWatch } from '../evidence/request-watch.js';
 import { exercisedFrom } from '../evidence/requests-view.js';
 import { acrossBuilds, type Change, type Counted, countedOf } from '../evidence/sampling.js';
-import { allRoutes, servedIn } from '../evidence/tally.js';
+import { isHarmful, severityOf } from '../evidence/severity.js';
+import { servedIn } from '../evidence/tally.js';
 import { isOwn, wasFailing } from './findings.js';
 import { type Finding, type ProcessResult } from './process-result.js';
 
 export function workEffect(
-  { expectErrors }: VerdictRow,
-  { signal, doubt }: StoredFinding,
+  { expectErrors, mayBeIntended }: VerdictRow,
+  finding: StoredFinding,
 ): WorkFinding['effect'] {
   if (expectErrors !== undefined) return 'expected';
-  return doubt ?? (signal === 'server-errors' ? 'fails' : 'warns');
+  if (severityOf(finding) === 'warning') return finding.doubt ?? 'warns';
+  return isHarmful(finding) || mayBeIntended === true ? 'fails' : 'warns';
 }
 
-export function failedWork(row: VerdictRow): readonly StoredFinding[] {
-  return (row.requests?.findings ?? []).filter((finding) => workEffect(row, finding) === 'fails');
+/** The findings that fail a release at once, and can roll it back. */
+export function failedWork({ requests, expectErrors }: VerdictRow): readonly StoredFinding[] {
+  return expectErrors === undefined ? (requests?.findings ?? []).filter(isHarmful) : [];
+}
+
+/** True when a signal that can be intended will fail the release at the end of its bake. */
+export function hasWorseWork({ requests, expectErrors }: VerdictRow): boolean {
+  return (
+    expectErrors === undefined &&
+    (requests?.findings ?? []).some((each) => severityOf(each) === 'may-be-intended')
+  );
 }
 
 /** The running instances that use the release and count their work. Those that have a past come first. */
@@ -119,11 +130,10 @@ function failedInstances(
   sample: readonly Counted[],
   watch: RequestWatch,
 ): readonly Finding[] {
-  const { app, signal, route = allRoutes, canary } = finding;
+  const { app, signal, canary } = finding;
   const names = sample
     .filter(
-      (each) =>
-        each.app === app && rateOf(failuresOf(watch.periodsOf(each), 'canary', route)) >= rateOf(canary) / 2,
+      (each) => each.app === app && rateOf(affectedBy(finding, watch.periodsOf(each))) >= rateOf(canary) / 2,
     )
     .map(({ instance }) => instance);
   const reason = requestComparisonText(signal, finding, 'with the release');

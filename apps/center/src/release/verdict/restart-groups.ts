@@ -69,6 +69,7 @@ export function restartWatchOf(
       runsTasks: taskScripts.has(scriptOf(reports[0]!)) || undefined,
       namespaces: [...new Set(reports.flatMap((each) => awaitedOf(each, names).map(({ name }) => name)))],
     })),
+    changedCalls: release.requests?.changedCalls,
     pasts: (release.requests?.pasts ?? [])
       .filter((past) => scripts.has(nameOf(past)))
       .map((past) => ({ ...past, build: scripts.get(nameOf(past)) })),

@@ -58,7 +58,7 @@ export class RestartWatch {
     row: VerdictRow,
   ) {
     this.work = new RequestWatch(fleet.sources.probes, fleet.sources.clock);
-    this.requests = { pasts: row.restartWatch!.pasts };
+    this.requests = { pasts: row.restartWatch!.pasts, changedCalls: row.restartWatch!.changedCalls };
     this.baselineAt = row.releasedAt;
   }
 

@@ -15,7 +15,7 @@ import { VerdictWrites } from './verdict-writes.js';
 const gatherMs = 100;
 const phases = { pending: ObservedRelease, 'follow-up': FollowUp, restart: RestartWatch };
 
-/** Concludes all releases that have a policy, while this center is elected. */
+/** Concludes the verdicts of all releases, while this center is elected. */
 @Injectable()
 export class VerdictDriver implements OnModuleInit {
   constructor(

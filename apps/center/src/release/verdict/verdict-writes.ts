@@ -1,4 +1,4 @@
-import { CenterError, isFailedVerdict, type NoRollbackReason } from '@conclave/center-api';
+import { blamedDocuments, CenterError, isFailedVerdict, type NoRollbackReason } from '@conclave/center-api';
 import { compare, type Comparison, op } from '@conclave/client';
 import {
   ConfigModelError,
@@ -123,25 +123,16 @@ export class VerdictWrites {
         conditions: [compare.modRevision(key).equals(entry.modRevision)],
         operations: [op.put(key, encodeVerdictRow(withAddition(concluded, addition)))],
       });
-      const isHarmful = (each: StoredDocument): boolean =>
-        laterFailure?.namespaces.includes(formatRef(each)) === true;
-      parts.push(...(await this.failureMarks(stored.row, isHarmful)));
+      const harmful = stored.row.documents.filter((each) =>
+        laterFailure?.namespaces.includes(formatRef(each)),
+      );
+      parts.push(await this.failureMarks(env, harmful));
     }
     return this.commit(parts);
   }
 
-  private failureMarks(
-    { env, documents }: VerdictRow,
-    isHarmful: (document: StoredDocument) => boolean,
-  ): Promise<readonly CommitPart[]> {
-    const at = Math.floor(this.clock.wall());
-    return Promise.all(
-      documents
-        .filter(isHarmful)
-        .map(({ app, namespace, release }) =>
-          observedFailureWrites(this.client, { env, app, namespace }, release, at),
-        ),
-    );
+  private failureMarks(env: string, blamed: readonly StoredDocument[]): Promise<CommitPart> {
+    return observedFailureWrites(this.client, env, blamed, Math.floor(this.clock.wall()));
   }
 
   private async commit(parts: readonly CommitPart[]): Promise<boolean> {
@@ -207,18 +198,15 @@ export class VerdictWrites {
     fence: Fence,
     isFollowed = false,
   ): Promise<boolean> {
-    const hasFailedWork = row.state === 'failed' && failedWork(row).length > 0;
-    const marks = await this.failureMarks(
-      row,
-      ({ evidence }) => hasFailedWork && evidence.some(({ state }) => state === 'failed'),
-    );
-    return this.commit([this.closing(stored, row, fence, isFollowed), ...marks]);
+    const marks = await this.failureMarks(row.env, isFailedVerdict(row.state) ? blamedDocuments(row) : []);
+    return this.commit([this.closing(stored, row, fence, isFollowed), marks]);
   }
 
   private closing(stored: StoredVerdict, row: VerdictRow, fence: Fence, isFollowed: boolean): CommitPart {
     const concluded = { ...row, concludedAt: Math.floor(this.clock.wall()) };
     const followed = { ...concluded, revision: String(stored.createRevision) };
-    const { env, state: detail, notRolledBack: reason } = row;
+    const { env, state: detail } = row;
+    const reason = row.mayBeIntended === true ? 'may-be-intended' : row.notRolledBack;
     const releases = numbersOf(row);
     const keyAt = (change: (number: bigint) => bigint): string =>
       verdictRoot + verdictPath(env, new Map([...releases].map(([name, number]) => [name, change(number)])));
@@ -274,7 +262,7 @@ function withoutBaseline({ requests, ...row }: VerdictRow): VerdictRow {
     taskBuilds: undefined,
     silent: undefined,
     restartWatch: undefined,
-    requests: requests?.apps && { ...requests, pasts: undefined },
+    requests: requests?.apps && { ...requests, pasts: undefined, changedCalls: undefined },
   };
 }
 
@@ -288,9 +276,14 @@ function hasPreviousFailed({ failedBefore = 0 }: VerdictRow, { previous, undone 
     ...undone.filter(({ rollback }) => rollback && rollback.isUnproven !== true),
   ];
   return (
-    previous.some(({ state, notRolledBack }) => isFailedVerdict(state) && notRolledBack !== 'not-caused') ||
+    previous.some(isKnownToBeBad) ||
     failedBefore > Math.max(0, ...baselines.map((each) => each.failingBefore ?? 0))
   );
+}
+
+/** A failure that may be intended, or that a user has cleared, leaves a release as a target for rollbacks. */
+function isKnownToBeBad({ state, notRolledBack, mayBeIntended, cleared }: VerdictRow): boolean {
+  return isFailedVerdict(state) && notRolledBack !== 'not-caused' && (mayBeIntended ?? cleared) === undefined;
 }
 
 /** False calls for another attempt. A check's message is not kept, because it can name what viewers cannot view. */

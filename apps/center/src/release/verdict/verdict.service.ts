@@ -61,12 +61,15 @@ export class VerdictService {
       isNamed: (app: string) => principal.may('viewer', { env, app }),
       canView: viewFilter(principal, env, await this.publics.read()),
     };
-    const documents = row.documents.filter(isViewed).map(({ app, namespace, release, evidence }) => ({
-      app,
-      namespace,
-      release,
-      evidence: shownEvidence(evidence, scope),
-    }));
+    const documents = row.documents
+      .filter(isViewed)
+      .map(({ app, namespace, release, unsupported, evidence }) => ({
+        app,
+        namespace,
+        release,
+        unsupported,
+        evidence: shownEvidence(evidence, scope),
+      }));
     const rollback = row.rollback && {
       isUnproven: row.rollback.isUnproven,
       revision: String(createRevision),
@@ -85,6 +88,8 @@ export class VerdictService {
       concludedAt,
       rollback,
       notRolledBack,
+      mayBeIntended: row.mayBeIntended,
+      cleared: row.cleared,
       bake: bake && { ms: bake.ms, bakedMs: Math.min(bake.ms, bakedMs(row)) },
       expectErrors: row.expectErrors,
       work: requests?.apps && {

@@ -39,6 +39,7 @@ import { valueIn } from '../reading/get-command.js';
 import { requireEnv } from '../base/known-names.js';
 import { reportRequests, warnOfRequests } from '../base/open-requests.js';
 import { readSecret, saveSecrets } from '../secrets/secret-commands.js';
+import { noteProductionMark } from '../base/production-notice.js';
 import { type ConfigSession } from '../base/session.js';
 import { assignedValue, assignmentOf, namespaceOf } from '../base/words.js';
 
@@ -85,7 +86,9 @@ export async function set(
     const names = await ExistingNames.read(session.center);
     // An edit that a new namespace would reject must not leave that namespace behind.
     if (!(await names.has(name))) editDocument(format ?? 'yaml', '', editsOf(edit));
-    await names.make(name, format === undefined ? {} : { format });
+    await names.make(name, format === undefined ? {} : { format }, {}, (env) =>
+      noteProductionMark(session, env),
+    );
   }
   if (secrets.length === 0) await warnOfRequests(session, [name]);
   const saving =

@@ -2,6 +2,8 @@ import {
   type AppRequests,
   checkTotals,
   isRequestSignal,
+  isStoppedCalls,
+  type RequestSignal,
   requestComparisonText,
   type WorkCount,
   type WorkFinding,
@@ -28,6 +30,16 @@ const checkNames: Readonly<Record<keyof PassedChecks, string>> = {
   start: 'start',
 };
 
+const signalNames: Readonly<Record<RequestSignal, string>> = {
+  'server-errors': 'more server errors',
+  'client-errors': 'more 4xx responses or rejected work',
+  unavailable: 'more 503 responses',
+  overdue: 'more overdue requests',
+  slow: 'slower responses',
+  'lost-traffic': 'lost traffic',
+  'failed-calls': 'more failed calls',
+};
+
 /** One part for each kind of work that has run, such as `412 requests, 0 failed (0 of 2,010 before)`. */
 export function workTexts(apps: readonly AppRequests[]): readonly string[] {
   return workTotals(apps).map(workText);
@@ -49,6 +61,11 @@ export function findingText({ signal, comparison }: Omit<WorkFinding, 'effect'>,
   return isRequestSignal(signal)
     ? requestComparisonText(signal, comparison, place)
     : `the work of ${comparison.app} is worse ${place} (${String(signal)})`;
+}
+
+export function signalText({ signal, comparison }: Omit<WorkFinding, 'effect'>): string {
+  if (!isRequestSignal(signal)) return String(signal);
+  return isStoppedCalls(signal, comparison?.route ?? '') ? 'stopped calls' : signalNames[signal];
 }
 
 function workText(count: WorkCount): string {

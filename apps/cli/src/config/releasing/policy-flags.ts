@@ -1,10 +1,14 @@
 import { type CreateRelease, defaultVerdictTimeoutMs, type ReleasePolicy } from '@conclave/center-api';
 import { UsageError } from '../../exit-codes.js';
+import { type ConfigSession } from '../base/session.js';
 import { durationOf, shareOf } from '../base/words.js';
 import { type WaitTarget } from './release-progress.js';
 
 export interface PolicyFlags {
-  readonly wait?: string | true;
+  /** False for `--no-wait`. */
+  readonly wait?: string | boolean;
+  /** Set by {@link withDefaultWait}. */
+  readonly waitsByDefault?: true;
   readonly timeout?: string;
   readonly bake?: string;
   readonly expectErrors?: string;
@@ -12,10 +16,29 @@ export interface PolicyFlags {
   readonly skipRollback?: string;
 }
 
-/** Undefined without `--wait`. @throws UsageError. */
+interface ReleaseFlags extends PolicyFlags {
+  readonly dryRun?: boolean;
+  readonly rollout?: unknown;
+  readonly gray?: unknown;
+}
+
+/** A direct release in production waits for its verdict. Call it before the release, so that a failure here changes nothing. */
+export async function withDefaultWait<Flags extends ReleaseFlags>(
+  { center, env }: ConfigSession,
+  flags: Flags,
+): Promise<Flags> {
+  if ((flags.wait ?? flags.rollout ?? flags.gray) !== undefined || flags.dryRun === true) return flags;
+  // A wrong flag needs no config center.
+  policyOf(flags);
+  const isProduction = (await center.envs()).some((each) => each.name === env && each.isProduction);
+  return isProduction ? { ...flags, waitsByDefault: true } : flags;
+}
+
+/** Undefined if the command does not wait. @throws UsageError. */
 export function targetOf(flags: PolicyFlags): WaitTarget | undefined {
-  const policy = policyOf(flags);
-  return flags.wait === undefined ? undefined : targetFor(policy ?? {});
+  const target = targetFor(policyOf(flags) ?? {});
+  if (flags.waitsByDefault === true) return { ...target, isDefault: true };
+  return flags.wait === undefined || flags.wait === false ? undefined : target;
 }
 
 export function targetFor({
@@ -38,7 +61,8 @@ export function policyFields(
 }
 
 function policyOf({
-  wait,
+  wait = false,
+  waitsByDefault,
   timeout,
   bake,
   rollbackOnFailure: rollBack,
@@ -46,9 +70,10 @@ function policyOf({
 }: PolicyFlags): ReleasePolicy | undefined {
   if (skipRollback?.trim() === '')
     throw new UsageError('--skip-rollback needs a reason; nothing was released');
-  if ((wait ?? timeout ?? bake ?? rollBack) === undefined) return undefined;
+  // During a rolling upgrade, a center of 0.6.0 reaches a verdict only for a request with a policy.
+  if (wait === false && (waitsByDefault ?? timeout ?? bake ?? rollBack) === undefined) return undefined;
   const percentage =
-    wait === undefined ? undefined : wait === true ? 100 : Number((100 * shareOf(wait)).toPrecision(12));
+    wait === false ? undefined : wait === true ? 100 : Number((100 * shareOf(wait)).toPrecision(12));
   return {
     percentage,
     timeoutMs: durationOf('--timeout', timeout),

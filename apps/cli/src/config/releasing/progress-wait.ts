@@ -49,14 +49,14 @@ export async function showApplied(
   session: ConfigSession,
   awaited: Awaited,
   progress: readonly Progress[],
-  { fraction }: WaitTarget,
+  { fraction, isDefault = false }: WaitTarget,
 ): Promise<number> {
   const rotations = rotationsOf(awaited, progress);
   const shown = await Promise.all(progress.map((each) => aboutChangedKeys(session, each)));
   session.showLines(
     shown.flatMap((each, at) => [...progressLines(each), ...rotationLines(rotations[at] ?? [])]),
   );
-  const hasOpenRotation = fraction === 1 && rotations.flat().some(({ open }) => open > 0);
+  const hasOpenRotation = fraction === 1 && !isDefault && rotations.flat().some(({ open }) => open > 0);
   // If all instances are unsupported, they may all have rejected the release.
   const isUnconfirmed = progress.some(({ applied, unknown = 0 }) => applied === 0 && unknown > 0);
   return hasOpenRotation || isUnconfirmed ? exitCodes.notApplied : exitCodes.done;
@@ -74,7 +74,7 @@ export async function warnOfFailures(
   )) {
     const detail = await center.releaseDetail({ ...each, env }, each.release).catch(() => undefined);
     // Undoing a rollback or restore would bring back the values that it has replaced.
-    const canUndo = detail !== undefined && (detail.restores ?? detail.restoredTo) === undefined;
+    const canUndo = detail !== undefined && detail.isUndo !== true;
     const target = `${refText(each)} --env ${env}`;
     const advice = canUndo
       ? `correct it, or run \`conclave config rollback ${target} --if-current ${each.release}\``

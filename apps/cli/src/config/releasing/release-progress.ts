@@ -40,6 +40,8 @@ export interface WaitTarget {
   readonly timeoutMs: number;
   /** True for the default timeout, which begins again with each restart, because instances restart in turns. */
   readonly followsTurns?: boolean;
+  /** True when no flag has asked for the wait. It then ends with the verdict, even if a replaced resource is still open. */
+  readonly isDefault?: boolean;
 }
 
 /**

@@ -11,7 +11,7 @@ import { checkTexts, findingText, workTexts } from './evidence-text.js';
 const effects: Readonly<Record<Exclude<RequestFinding['effect'], 'stops'>, (env: string) => string>> = {
   accepted: () => 'accepted by resuming',
   expected: () => 'the rollout expects errors',
-  'no-others': () => 'no other instance of this build did enough such work to compare',
+  'no-others': () => 'neither other instances nor earlier work can show whether the change is the cause',
   'no-key': () => 'no config key has the address of those calls',
   'no-pause': (env) => `to pause for this: conclave config env edit ${env} --pause-on-worse-requests`,
 };

@@ -16,6 +16,7 @@ import { exitCodes, UsageError } from '../../exit-codes.js';
 import { warnOfRelease, warnOfSet } from '../reading/declared-command.js';
 import { changeLines, effectiveLines } from '../base/changes.js';
 import { warnOfDependentRequests } from '../base/open-requests.js';
+import { targetFor } from './policy-flags.js';
 import { type PreflightFlags, preflightOptions, reportPreflight } from './preflight-flags.js';
 import { ProgressLog } from './progress-log.js';
 import { awaitRotations, pollIntervalMs, rotationsOf } from './release-progress.js';
@@ -32,11 +33,12 @@ import {
   summaryLine,
 } from './rollout-lines.js';
 import { rotationLines } from './rotation-lines.js';
+import { conclude } from './verdict-command.js';
 import { type ConfigSession } from '../base/session.js';
 import { durationOf, namespaceOf } from '../base/words.js';
 
 interface WaitOptions {
-  readonly wait?: string | true;
+  readonly wait?: string | boolean;
   readonly timeout?: string;
 }
 
@@ -124,10 +126,15 @@ export async function startRollout(
   try {
     rollout = await center.rollouts.start({ ...release, plan, expectErrors: options.expectErrors });
   } catch (error) {
-    // A pipeline that runs twice succeeds twice, as with an ordinary release.
+    // A pipeline that runs twice gets the same result twice, as with an ordinary release.
     if (!(error instanceof CenterError) || error.reason !== 'nothing-to-release') throw error;
-    session.show({ env, documents: [] }, () => [error.message]);
-    return exitCodes.done;
+    session.showLines([error.message]);
+    const skipped = release.documents.map(({ app, namespace }) => ({ app, namespace }));
+    return conclude(
+      session,
+      { env, documents: [], skipped },
+      options.wait === true ? targetFor({ timeoutMs }) : undefined,
+    );
   }
   session.showLines([
     `started rollout ${rollout.id} of ${rollout.documents.map(refText).join(', ')} in '${env}'`,
@@ -136,7 +143,7 @@ export async function startRollout(
     ...previewLines(withActualCanaries(preview, rollout)),
   ]);
   reportPreflight(session.terminal, rollout, release.preflight);
-  if (options.wait !== undefined) return follow(session, rollout, timeoutMs);
+  if (options.wait === true) return follow(session, rollout, timeoutMs);
   session.show(rollout, () => nextLines(rollout));
   return exitCodes.done;
 }
@@ -155,7 +162,7 @@ export async function rolloutStatus(
 ): Promise<number> {
   const timeoutMs = durationOf('--timeout', options.timeout);
   const rollout = await find(session, name);
-  if (options.wait !== undefined) return follow(session, rollout, timeoutMs);
+  if (options.wait === true) return follow(session, rollout, timeoutMs);
   session.show(rollout, () => statusLines(rollout));
   return exitCodes.done;
 }

@@ -1,8 +1,9 @@
-import { CenterError, type ReleaseOutcome } from '@conclave/center-api';
+import { CenterError, type ReleaseOutcome, type Verdict } from '@conclave/center-api';
 import { type NamespaceRef, refText } from '@conclave/config-model';
 import { exitCodes } from '../../exit-codes.js';
 import { type ConfigSession } from '../base/session.js';
 import { namespaceOf, positiveInteger } from '../base/words.js';
+import { currentVerdicts } from './current-verdicts.js';
 import { targetFor } from './policy-flags.js';
 import { awaitCurrentReleases, type WaitResult } from './progress-wait.js';
 import { type Awaited, type WaitTarget } from './release-progress.js';
@@ -19,12 +20,10 @@ export async function verdict(
   const number = release === undefined ? undefined : positiveInteger('--release', release);
   const found = await session.center.verdict(namespaceOf(ref, session.env), number);
   if (found === undefined) {
-    const message = `${number === undefined ? 'the current release' : `release ${number}`} of ${ref} has no verdict, because it had no policy; release with --wait to get one, or run \`conclave config instances\``;
+    const message = `${number === undefined ? 'the current release' : `release ${number}`} of ${ref} has no verdict, because a rollout, an automatic rollback or an earlier version has published it; run \`conclave config instances\``;
     throw new CenterError({ code: 'not-found', message });
   }
-  session.showLines(
-    found.documents.map((each) => `release ${each.release} of ${refText(each)} in '${found.env}'`),
-  );
+  session.showLines(releaseLines(found));
   const result: WaitResult = { verdict: found };
   try {
     return await follow(session, found, targetFor(found.policy), result);
@@ -48,9 +47,20 @@ export async function conclude(
   try {
     if (isBlocked(outcome)) return exitCodes.blocked;
     announcePolicy(session, outcome);
+    session.showLines(
+      (outcome.cleared ?? []).map(
+        (each) => `cleared  the failure of release ${each.release} of ${refText(each)} in '${outcome.env}'`,
+      ),
+    );
     if (target === undefined) return exitCodes.done;
-    const awaited = outcome.revision === undefined ? await stillPending(session, outcome) : outcome;
-    const code = awaited === undefined ? exitCodes.done : await follow(session, awaited, target, result);
+    if (target.isDefault === true && outcome.documents.some(({ instances }) => instances > 0))
+      session.terminal.tell(
+        `'${outcome.env}' is a production environment, so this command waits for the verdict, unless you add --no-wait`,
+      );
+    const code =
+      outcome.revision === undefined
+        ? await repeatVerdicts(session, outcome, target, result)
+        : await follow(session, outcome, target, result);
     if (code !== exitCodes.done || reverted.length === 0) return code;
     return await awaitCurrentReleases(session, reverted, target, result);
   } finally {
@@ -83,11 +93,20 @@ async function follow(
   return showVerdict(session, await awaitVerdict(session, awaited, target), target, result);
 }
 
-/** The rerun of a cancelled pipeline has nothing to release, and must not pass while its first run can still fail. */
-async function stillPending(
-  { center }: ConfigSession,
-  { env, skipped = [] }: ReleaseOutcome,
-): Promise<Awaited | undefined> {
-  const verdicts = skipped.map((ref) => center.verdict({ ...ref, env }));
-  return (await Promise.all(verdicts)).find((each) => each?.state === 'pending');
+async function repeatVerdicts(
+  session: ConfigSession,
+  { skipped = [] }: ReleaseOutcome,
+  target: WaitTarget,
+  result: WaitResult,
+): Promise<number> {
+  for (const current of await currentVerdicts(session, skipped)) {
+    session.showLines(releaseLines(current));
+    const code = await follow(session, current, target, result);
+    if (code !== exitCodes.done) return code;
+  }
+  return exitCodes.done;
+}
+
+function releaseLines({ env, documents }: Verdict): readonly string[] {
+  return documents.map((each) => `release ${each.release} of ${refText(each)} in '${env}'`);
 }

@@ -4,6 +4,7 @@ import {
   type FirstRun,
   hasCountedFailures,
   hasFailedWork,
+  hasOnlyUnsupported,
   isToleratedDeath,
   type Judgement,
   type NoRollbackReason,
@@ -16,9 +17,10 @@ import {
 } from '@conclave/center-api';
 import { refText } from '@conclave/config-model';
 import { type InteractiveTerminal } from '../../terminal.js';
+import { visible } from '../../table.js';
 import { counted, namesText } from '../base/changes.js';
 import { commandLine } from '../base/words.js';
-import { amountTexts, checkTexts, findingText, workTexts } from './evidence-text.js';
+import { amountTexts, checkTexts, findingText, signalText, workTexts } from './evidence-text.js';
 import { durationText } from './rollout-lines.js';
 
 const missingMax = 100;
@@ -45,7 +47,7 @@ const obstacles: Readonly<Record<NoRollbackReason, string>> = {
 };
 
 const tolerances: Readonly<Record<Exclude<WorkFinding['effect'], 'fails'>, string>> = {
-  warns: 'this can be intended, so it does not fail the release',
+  warns: 'this can be intended or unrelated',
   expected: 'the release expects errors',
   'no-past': 'there is too little earlier work to compare with',
   'already-failing': 'the instances were failing before the release',
@@ -142,7 +144,23 @@ export function recoveryLines({ recovery }: Verdict): readonly string[] {
   return recovery !== undefined && Object.hasOwn(recoveries, recovery) ? [recoveries[recovery]] : [];
 }
 
-function obstacleText(reason: NoRollbackReason, { policy, env, documents: [document] }: Verdict): string {
+export function clearedLine(reason: string): string {
+  return visible(`verdict: failed, and cleared with --expect-errors: ${reason}`);
+}
+
+export function clearingAdvice({ env, documents }: Verdict): string {
+  const command = commandLine(['config', 'release', ...documents.map(refText), '--env', env]);
+  return `if this is intended, clear the failure while the draft has no changes: ${command} --expect-errors REASON`;
+}
+
+function obstacleText(reason: NoRollbackReason, verdict: Verdict): string {
+  const {
+    policy,
+    env,
+    mayBeIntended,
+    documents: [document],
+  } = verdict;
+  if (mayBeIntended === true) return 'this can be intended or unrelated, so the decision is yours';
   const text = obstacles[reason];
   if (reason === 'not-caused' && policy.rollBack === 'default')
     return `${text} (the environment's default ignores other apps)`;
@@ -177,8 +195,7 @@ function conclusionOf(verdict: Verdict, output: Output, progress: readonly Progr
 
 function meaningOf(verdict: Verdict, progress: readonly Progress[]): string {
   const { state, documents, work: { apps = [] } = {}, bake } = verdict;
-  if (state === 'failed' && hasFailedWork(verdict))
-    return workTexts(apps).join('; ') || 'work has failed with the release';
+  if (state === 'failed' && hasFailedWork(verdict)) return failedWorkText(verdict);
   if (state !== 'working' && state !== 'untested') return meanings[state];
   const checks = checkTexts(documents.flatMap((each) => each.evidence.map((group) => group.checks)));
   const evidence = [...workTexts(apps), ...checks];
@@ -191,6 +208,17 @@ function meaningOf(verdict: Verdict, progress: readonly Progress[]): string {
     : `no errors seen in ${[...amountTexts(apps), ...checks].join('; ')}${cutShort}`;
 }
 
+/** The totals count only server errors as failed, so they cannot explain any other signal. */
+function failedWorkText({ work }: Verdict): string {
+  const { apps = [], findings = [] } = work ?? {};
+  const failing = findings.filter(({ effect }) => effect === 'fails');
+  if (failing.some(({ signal }) => signal === 'server-errors'))
+    return workTexts(apps).join('; ') || 'work has failed with the release';
+  const amounts = amountTexts(apps).join('; ');
+  const signals = [...new Set(failing.map(signalText))].join(', ');
+  return amounts === '' ? signals : `${signals} in ${amounts}`;
+}
+
 export function bakeText({ ms, bakedMs }: NonNullable<Verdict['bake']>): string {
   return `baked ${durationText(bakedMs)} of ${durationText(ms)}`;
 }
@@ -201,6 +229,11 @@ function untestedText(
   hasEvidence: boolean,
 ): string {
   if ((work?.findings ?? []).length > 0) return 'applied, with warnings';
+  if (
+    documents.some(hasOnlyUnsupported) ||
+    progress.some(({ applied, unknown = 0 }) => applied === 0 && unknown > 0)
+  )
+    return 'only unsupported instances run, so it is not known whether they work with the release; upgrade their SDK';
   if (
     progress.length > 0 &&
     progress.every(isExercised) &&
@@ -222,7 +255,7 @@ export function attachCommand(env: string, document: Omit<VerdictDocument, 'evid
 }
 
 /** The progress that a verdict has seen. After a rollback, the instances no longer report it. */
-export function progressOfEvidence({ evidence, ...release }: VerdictDocument): Progress {
+export function progressOfEvidence({ evidence, unsupported, ...release }: VerdictDocument): Progress {
   const counts = new ProgressCounts();
   const laggards: Progress['laggards'][number][] = [];
   const missing: NonNullable<Progress['missing']>[number][] = [];
@@ -239,7 +272,13 @@ export function progressOfEvidence({ evidence, ...release }: VerdictDocument): P
     if (number === 'pending' || number === 'rejected')
       laggards.push(...instances.map((instance) => ({ app, instance, state: number, ...detailsOf(group) })));
   }
-  return { ...release, ...counts.totals(), ...(missing.length > 0 && { missing }), laggards };
+  return {
+    ...release,
+    ...counts.totals(),
+    ...(unsupported !== undefined && { unknown: unsupported }),
+    ...(missing.length > 0 && { missing }),
+    laggards,
+  };
 }
 
 function detailsOf({

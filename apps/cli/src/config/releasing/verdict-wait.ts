@@ -30,6 +30,8 @@ import {
 import {
   attachCommand,
   bakeText,
+  clearedLine,
+  clearingAdvice,
   laterFailureLines,
   progressOfEvidence,
   recoveryLines,
@@ -90,6 +92,10 @@ export async function showVerdict(
   const { env, state, documents, rollback } = verdict;
   result.verdict = verdict;
   result.progress = documents.map(progressOfEvidence);
+  if (verdict.cleared !== undefined) {
+    session.showLines([clearedLine(verdict.cleared)]);
+    return exitCodes.done;
+  }
   if (state === 'working' || state === 'untested') {
     result.progress = (await appliedProgress(session, verdict, target)) ?? result.progress;
     return showPassed(session, verdict, result.progress, target);
@@ -106,6 +112,7 @@ export async function showVerdict(
   const canReturn = verdict.notRolledBack === undefined || verdict.notRolledBack === 'not-caused';
   if (current.length > 0 && canReturn)
     await warnOfFailures(session, env, result.progress, hasFailedWork(verdict));
+  if (current.length > 0 && hasFailedWork(verdict)) session.terminal.tell(clearingAdvice(verdict));
   if (rollback === undefined) return exitCodes.notApplied;
   result.rollback = await rollbackOutcome(session, env, rollback);
   session.showLines(rollbackLines(result.rollback, 'rolled back'));
@@ -204,8 +211,8 @@ async function appliedProgress(
     await session.terminal.wait(pollIntervalMs);
     progress = await ownProgress(session, verdict);
   }
-  if (progress === undefined || target.fraction < 1 || rotationsOf(verdict, progress).flat().length === 0)
-    return progress;
+  if (progress === undefined || target.fraction < 1 || target.isDefault === true) return progress;
+  if (rotationsOf(verdict, progress).flat().length === 0) return progress;
   const timeoutMs = target.followsTurns === true ? target.timeoutMs : target.timeoutMs - verdict.observedMs;
   return waitForInstances(session, verdict, { ...target, timeoutMs });
 }

@@ -24,6 +24,7 @@ import { driftCounts, driftNotices, exitCodeOfDrift, releaseStates } from './imp
 import { openSource } from './import-source.js';
 import { warnOfRequests } from '../base/open-requests.js';
 import { progressLines } from './progress.js';
+import { noteProductionMark } from '../base/production-notice.js';
 import { type ConfigSession } from '../base/session.js';
 
 interface ImportFlags {
@@ -93,7 +94,11 @@ export async function importFiles(
     session,
     plan.documents.filter(({ outcome }) => outcome !== 'same'),
   );
-  const result = dryRun ? plan : await writeImport(center, plan, progressLines(terminal, 'saved'));
+  const result = dryRun
+    ? plan
+    : await writeImport(center, plan, progressLines(terminal, 'saved'), (env) =>
+        noteProductionMark(session, env),
+      );
   report(session, result, dryRun);
   const exitCode = exitCodeOfRejections(result.rejected);
   return exitCode === exitCodes.done && flags.failOnDrift === true
