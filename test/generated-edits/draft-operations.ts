@@ -1,3 +1,4 @@
+import { CenterError } from '@conclave/center-api';
 import { type ConfigValue } from '@conclave/config-model';
 import { root } from '../../apps/center/src/testing/secret-world.js';
 import { type State } from './edit-world.js';
@@ -69,8 +70,18 @@ export async function releasePart(session: EditingSession): Promise<void> {
 
 export async function rollBack(session: EditingSession): Promise<void> {
   if (session.state.releases < 2) return;
-  await session.attempt('rollback', () => session.world.center.rollbacks.rollback(root, session.id));
+  await session.attempt('rollback', () => returnToPrevious(session));
   checkAnchors(await session.observe(), session.state);
+}
+
+/** A plain rollback cannot undo a rollback, so this names the release that its error offers. */
+async function returnToPrevious({ world, id }: EditingSession): Promise<void> {
+  try {
+    await world.center.rollbacks.rollback(root, id);
+  } catch (error) {
+    if (!(error instanceof CenterError) || error.reason !== 'redo') throw error;
+    await world.center.rollbacks.rollback(root, { ...id, to: /--to (\d+)/.exec(error.message)?.[1] });
+  }
 }
 
 /** A merge must not spell out a value that both texts take from an anchor. */
@@ -138,7 +149,7 @@ export async function abortRollout(session: EditingSession): Promise<void> {
   } else {
     await session.attempt('rollback with a newer draft', async () => {
       await world.center.drafts.edit(root, id, { set: { note } });
-      await world.center.rollbacks.rollback(root, id);
+      await returnToPrevious(session);
     });
   }
   await world.secrets.conclave.advance('1s');

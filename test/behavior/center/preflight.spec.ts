@@ -22,7 +22,7 @@ beforeAll(async () => {
   await vi.waitFor(async () => expect(await fixture.api.instances('dev')).toHaveLength(1));
 });
 
-it('exits with 5 for check, --rollback-on-failure and an enforcing environment, and releases nothing', async () => {
+it('exits with 5 for check and for a release with or without flags, and releases nothing', async () => {
   await fixture.config('set', 'shop/billing', 'retry.max=seven');
   const checked = await fixture.config('check', 'shop/billing');
   expect([checked.code, checked.stdout.toString()]).toEqual([
@@ -31,8 +31,6 @@ it('exits with 5 for check, --rollback-on-failure and an enforcing environment, 
   ]);
   const waited = await fixture.config('release', 'shop/billing', '--wait', '100%', '--rollback-on-failure');
   expect([waited.code, waited.stderr]).toEqual([5, expect.stringContaining('--override-check REASON')]);
-  const enforced = await fixture.config('env', 'edit', 'dev', '--enforce-preflight');
-  expect(enforced.stderr).toContain('would undo the previous release');
   expect((await fixture.config('release', 'shop/billing')).code).toBe(5);
   expect(await current()).toBe('3');
 });
@@ -41,4 +39,25 @@ it('releases with a reason', async () => {
   expect((await fixture.config('release', 'shop/billing', '--override-check', ' ')).code).toBe(2);
   expect((await fixture.config('release', 'shop/billing', '--override-check', 'v2 needs it')).code).toBe(0);
   expect((await fixture.config('rollback', 'shop/billing')).code).toBe(0);
+});
+
+it('exits with 3 for a second rollback, and checks a redo like a release', async () => {
+  const second = await fixture.config('rollback', 'shop/billing');
+  expect([second.code, second.stderr]).toEqual([3, expect.stringContaining('--to 2')]);
+  expect((await fixture.config('rollback', 'shop/billing', '--to', '2')).code).toBe(5);
+  expect((await fixture.config('rollback', 'shop/billing', '--keep-secrets')).code).toBe(2);
+  expect(await current()).toBe('3');
+});
+
+it("exits with 5 for another author's change, until it is included", async () => {
+  await fixture.config('set', 'shop/billing', 'retry.max=4', '--author', 'bob');
+  await fixture.config('set', 'shop/billing', 'banner=sale');
+  const mixed = await fixture.config('release', 'shop/billing');
+  expect([mixed.code, mixed.stderr]).toEqual([
+    5,
+    expect.stringMatching(/bob \(shop\/billing: retry\.max\).*--without PATH or --include-others/),
+  ]);
+  expect((await fixture.config('check', 'shop/billing', '--include-others')).code).toBe(0);
+  expect((await fixture.config('release', 'shop/billing', '--include-others')).code).toBe(0);
+  expect(await current()).toBe('4');
 });

@@ -220,7 +220,9 @@ describe.skipIf(browserPath === undefined)('the console without authentication',
         }
         const seen: unknown[] = [];
         await intercept(page, '*/rollbacks', async ({ url, headers, postData: body = '' }) => {
-          seen.push((JSON.parse(body) as { seenRelease?: string }).seenRelease);
+          const { seenRelease, dryRun } = JSON.parse(body) as { seenRelease?: string; dryRun?: boolean };
+          if (dryRun === true) return { forwardTo: url };
+          seen.push(seenRelease);
           if (seen.length > 1) return { forwardTo: url };
           if (isApplied) await fetch(url, { method: 'POST', headers, body });
           return { status: 502, json: lost };

@@ -195,7 +195,12 @@ export class AdoptedApp {
 
   async release(values: Readonly<Record<string, string>>): Promise<void> {
     await this.set(values);
-    await this.fixture.center.release({ env: 'dev', documents: [{ app: this.name, namespace: 'env' }] });
+    const documents = [{ app: this.name, namespace: 'env' }];
+    await this.fixture.center.release({
+      env: 'dev',
+      documents,
+      preflight: { override: 'tests the instance' },
+    });
   }
 
   instances(): Promise<readonly Instance[]> {

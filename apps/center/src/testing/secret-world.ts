@@ -10,7 +10,7 @@ import { DataKeyService } from '../editing/secret/data-key.service.js';
 import { SecretService } from '../editing/secret/secret.service.js';
 import { openTestCenter, person, type TestCenter, type TestCenterOptions } from './test-center.js';
 
-export const root = person('Root');
+export const root = person('root');
 export const billing = { env: 'prod', app: 'shop', namespace: 'billing' };
 export const shared = { env: 'prod', app: 'shop', namespace: 'shared' };
 export const pay = { env: 'prod', app: 'pay', namespace: 'main' };

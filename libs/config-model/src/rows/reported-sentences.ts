@@ -10,3 +10,8 @@ export function siblingsInRejection(error: string): readonly string[] {
   const copies = error.matchAll(/it was released together with (\S+\/\S+), which was rejected: /g);
   return Array.from(copies, ([, sibling = '']) => sibling);
 }
+
+/** True for the violation of an instance that cannot decrypt a secret. */
+export function isDecryptionFailure(violation: string): boolean {
+  return violation.includes("' cannot be decrypted: ");
+}

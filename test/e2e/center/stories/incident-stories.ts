@@ -216,8 +216,12 @@ export function incidentStories(ui: ProductionConsole): void {
     await ui.dialog.getByText('- 4').waitFor();
     expect(await content()).toBe('max: 4\n');
     await ui.button('Restore values').click();
-    await rows().filter({ hasText: '4 → 1' }).getByRole('button', { name: 'Roll back' }).click();
-    await ui.button('Release again').click();
+    const restored = rows().filter({ hasText: '4 → 1' });
+    await restored.getByRole('button', { name: 'Roll back' }).click();
+    await ui.text('and this rollback would bring it back').waitFor();
+    await restored.getByRole('button', { name: 'Restore to before this' }).click();
+    await ui.dialog.getByText('+ 4').waitFor();
+    await ui.button('Restore values').click();
     await expect.poll(content).toBe('max: 4\n');
   });
 

@@ -48,8 +48,7 @@ export function verdictStories(ui: ProductionConsole): void {
     ui.expectErrors(/status of 409/);
     await ui.open('/dev/ledger');
     await ui.button('Roll back').click();
-    await ui.dialog.getByText('has already been rolled back automatically').waitFor();
-    expect(await ui.button('Release again').isDisabled()).toBe(true);
+    await ui.text('has already been rolled back by release 3').waitFor();
 
     await compose(5);
     await ui.field('Roll back on failure').uncheck();

@@ -270,7 +270,7 @@ describe('earlier cleartext', () => {
   });
 
   it('is encrypted by a rollback', async () => {
-    await world.center.rollbacks.rollback(root, { ...billing, to: '1' });
+    await world.center.rollbacks.rollback(root, { ...billing, to: '1', secrets: 'restore' });
     expect(await world.stored('/conclave/config/')).not.toContain('hunter');
     expect(await world.reveal(billing, 'p')).toBe('hunter2');
   });
@@ -323,6 +323,6 @@ describe('a copy to another place', () => {
     const copy = { env: 'dev', app: 'pay', namespace: 'copy' };
     await expect(world.release(copy)).rejects.toThrow('was encrypted for another');
     await world.set(copy, 'db.password', 'own');
-    await world.release(copy);
+    await world.center.releases.release(root, { env: 'dev', documents: [copy], includeOthers: true });
   });
 });

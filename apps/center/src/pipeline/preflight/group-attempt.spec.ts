@@ -95,10 +95,11 @@ it('costs one of ten instances, however often and through whichever center the d
 it('spares a newer instance while the crashed one is still listed', async () => {
   await startFleet(2);
   await edit('abort');
-  const silent = [{ reason: 'no-response', begunBy: 'pod-2' }];
-  expect(await check({ preflight: {} })).toMatchObject(silent);
+  const first = send();
+  await world.conclave.advance('3s');
   await start('pod-3');
   expect(await check({ preflight: { again: true } })).toMatchObject([{ begunBy: 'pod-2' }]);
+  await world.whileTimePasses(first);
   expect(validated).toEqual(['pod-2']);
 });
 
@@ -127,6 +128,26 @@ it('remembers the rejection for this candidate and build, until a dry run checks
   expect(await check({ preflight: again })).toMatchObject([{ ...remembered, begunBy: 'pod-2' }]);
   await start('pod-4', { build: '2' });
   expect(await check()).toMatchObject([{ begunBy: 'pod-2' }, { begunBy: 'pod-4' }]);
+});
+
+it('blocks a plain release after a crash', async () => {
+  await startFleet(2);
+  await edit('abort');
+  await expect(check({ dryRun: false, preflight: undefined })).rejects.toThrow('pod-2 went missing');
+});
+
+it('asks a healthy instance first, and does not blame the draft for the crash of a failing one', async () => {
+  const [healthy, ...failing] = await startFleet(3);
+  for (const { client } of failing) client.config.addHealthCheck(() => false);
+  await world.conclave.advance('20s');
+  await edit('fine');
+  expect(await check()).toMatchObject([{ state: 'passed', checkedBy: ['pod-1'] }]);
+  await world.whileTimePasses(healthy!.client.close());
+  await edit('abort');
+  validated = [];
+  const silent = { reason: 'no-response', begunBy: 'pod-3', isRemembered: true };
+  expect([await check(), await check(), validated]).toMatchObject([[silent], [silent], ['pod-3']]);
+  expect(await world.whileTimePasses(send({ dryRun: false }))).toHaveProperty('revision');
 });
 
 it('remembers a crash that follows the response', async () => {

@@ -1,4 +1,4 @@
-import { isBlocking, type PreflightGroup } from '@conclave/center-api';
+import { type PreflightGroup } from '@conclave/center-api';
 import { decodeEnv, envKey, formatRef, type NamespaceRef } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { DeclaredTypes } from '../../fleet/declared/declared-types.js';
@@ -11,7 +11,7 @@ import { type Candidate, type Proposal } from '../publishing/candidate.js';
 import { type Clearance, type DocumentToRelease } from '../publishing/release-request.js';
 import { GroupChecks } from './group-checks.js';
 import { HiddenApps } from './hidden-apps.js';
-import { blockedError, isSilent, openObstacles, stateOf } from './preflight-result.js';
+import { blockedError, isSilent, obstacles, openObstacles, stateOf } from './preflight-result.js';
 import { ResourceChecks, type UntriedReason } from './resource-checks.js';
 
 /** What preflight does with one proposal. */
@@ -114,7 +114,7 @@ export class PreflightCheck {
     if (isBlocked && preflight.isDryRun !== true) throw blockedError(hidden.inGroups(open));
     this.accepted.set(
       proposal,
-      groups.filter((group) => isBlocking(group) && !open.includes(group)),
+      obstacles(proposal, groups).filter((group) => !open.includes(group)),
     );
   }
 

@@ -9,6 +9,7 @@ import {
   type PreflightOptions,
   type PreflightViolation,
 } from '@conclave/center-api';
+import { isDecryptionFailure } from '@conclave/config-model';
 import { refOf } from '../../fleet/instance/report-messages.js';
 import { type RoleHolder } from '../../platform/namespace/sharing.js';
 import { type Proposal } from '../publishing/candidate.js';
@@ -116,14 +117,30 @@ export function namedOptions(
   return new HiddenApps(caller, env).named(preflight, groups.filter(isBlocking));
 }
 
-/** The blocking groups that the proposal neither overrides nor acknowledges. */
+/** The blocking groups, except those that only lack a key, if the proposal has an audited reason for missing keys. */
+export function obstacles(
+  { allowMissingKeys = '' }: Proposal,
+  groups: readonly PreflightGroup[],
+): readonly PreflightGroup[] {
+  const lacksOnlyKey = ({ violations }: PreflightGroup): boolean => {
+    const added = violations.filter(({ isNew }) => isNew);
+    return added.length > 0 && added.every(({ message }) => isDecryptionFailure(message));
+  };
+  return groups.filter(
+    (group) => isBlocking(group) && !(allowMissingKeys.trim() !== '' && lacksOnlyKey(group)),
+  );
+}
+
+/** The obstacles that the proposal neither overrides nor acknowledges. */
 export function openObstacles(
   proposal: Proposal,
   groups: readonly PreflightGroup[],
 ): readonly PreflightGroup[] {
   const { override, acknowledge = [] } = namedOptions(proposal, groups) ?? {};
   if (override !== undefined) return [];
-  return groups.filter(isBlocking).filter(({ isOtherApp, app }) => !isOtherApp || !acknowledge.includes(app));
+  return obstacles(proposal, groups).filter(
+    ({ isOtherApp, app }) => !isOtherApp || !acknowledge.includes(app),
+  );
 }
 
 function appsOf(groups: readonly PreflightGroup[]): string {

@@ -132,21 +132,38 @@ describe('preflight', () => {
     expect(await center.instances.list(ann, 'prod')).toMatchObject([{ namespaces: [{ state: 'applied' }] }]);
   });
 
-  it('only warns by default, and blocks where the environment enforces it', async () => {
+  it('blocks without any option, also with `block: false`, until an audited override', async () => {
     await instance();
-    expect((await released(billing, 'max: 11\n')).preflight).toMatchObject({
-      state: 'rejected',
-      isBlocked: false,
-    });
-    await center.catalogue.changeEnv(ann, 'prod', { enforcePreflight: true });
-    await expect(released(billing, 'max: 12\n', { block: false })).rejects.toMatchObject({
-      reason: 'preflight-rejected',
-    });
+    for (const preflight of [undefined, { block: false }])
+      await expect(released(billing, 'max: 12\n', preflight)).rejects.toMatchObject({
+        reason: 'preflight-rejected',
+      });
     expect(await audited()).toEqual([]);
     await release(billing, { preflight: { override: 'the new build needs it' } });
     expect(await audited()).toMatchObject([
       { action: 'preflight-overridden', namespace: 'billing', comment: 'the new build needs it' },
     ]);
+  });
+
+  it('blocks a new key that misspells a declared one, but no later change of it and no other unknown key', async () => {
+    const declare = () => [{ path: 'max', type: 'number' } as const];
+    await instance(
+      {},
+      configClass({
+        name: 'Limits',
+        namespace: 'billing',
+        declare,
+        properties: { max: {} },
+        validate: () => ({ value: { max: 0 } }),
+      }),
+    );
+    await expect(released(billing, 'max: 3\nmxa: 4\n')).rejects.toMatchObject({
+      reason: 'preflight-rejected',
+      message: expect.stringContaining('mxa: nothing reads this new key; did you mean max?') as string,
+    });
+    await release(billing, { preflight: { override: 'the next build reads it' } });
+    expect(await audited()).toMatchObject([{ action: 'preflight-overridden' }]);
+    await released(billing, 'max: 3\nmxa: 5\nmin: 1\n');
   });
 
   it('checks one instance for each build and set of overrides', async () => {
@@ -188,7 +205,7 @@ describe('preflight', () => {
 
   it('does not block for a violation that the current release has too', async () => {
     await instance();
-    await released(billing, 'max: 11\n');
+    await released(billing, 'max: 11\n', { override: 'the new build needs it' });
     await conclave.advance('2s');
     expect(await checked(billing, 'max: 11\nother: 1\n')).toMatchObject({
       isBlocked: false,
@@ -209,10 +226,7 @@ describe('preflight', () => {
     expect(await reasons()).toEqual(['unsupported', 'no-validators']);
     await instance();
     await listed('shop', ['preflight']);
-    const checking = release(billing, { dryRun: true });
-    await conclave.advance('1s');
-    await conclave.advance('2s');
-    expect((await checking).preflight).toMatchObject({
+    expect((await waited(release(billing, { dryRun: true }))).preflight).toMatchObject({
       state: 'partly-checked',
       groups: [{ reason: 'no-response' }, { reason: 'no-validators' }, { state: 'passed' }],
     });

@@ -39,6 +39,15 @@ const audited = async () =>
     .map(({ text }) => JSON.parse(text) as { action: string })
     .filter(({ action }) => action === 'preflight-connected');
 
+it('tries resources without any option in production, and only there', async () => {
+  const mark = (isProduction: boolean) => world.any.center.catalogue.changeEnv(root, env, { isProduction });
+  await mark(true);
+  await edit('wrong');
+  await expect(release()).rejects.toMatchObject({ reason: 'preflight-rejected' });
+  await mark(false);
+  expect((await release()).preflight?.groups).toMatchObject([{ resources: [{ reason: 'not-requested' }] }]);
+});
+
 it('rejects a wrong password after one audited login per build, without the message of the error', async () => {
   await start({ build: '2' });
   await edit('wrong');
@@ -69,12 +78,13 @@ it('reports a timeout as not checked, which does not block', async () => {
   });
 });
 
-it('connects in a dry run only on request, and never when nothing would block or change', async () => {
+it('connects in a dry run only on request, and never for an undo or for unchanged values', async () => {
   await edit('wrong');
   const { preflight } = await release({ ...blocking, dryRun: true });
   expect(preflight?.groups).toMatchObject([{ state: 'passed', resources: [{ reason: 'not-requested' }] }]);
   expect(tried()).toEqual([]);
   expect((await release(connecting)).preflight).toMatchObject({ state: 'rejected', isBlocked: true });
+  await world.any.center.catalogue.changeEnv(root, env, { isProduction: false });
   await release();
   await world.whileTimePasses(world.any.center.rollbacks.rollback(ann, { ...billing, ...blocking }));
   await world.edit({ version: 2 }, [billing]);

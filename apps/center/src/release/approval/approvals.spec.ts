@@ -322,8 +322,8 @@ describe('a protected environment', () => {
   it('exempts only the first undo of a release', async () => {
     for (const version of [2, 3]) await edit(version).then(() => approved(() => release()));
     expect(await rollback().then(content)).toBe('version: 2\n');
-    await requestOf(rollback('3'));
-    expect(await approved(rollback).then(content)).toBe('version: 3\n');
+    await expect(rollback()).rejects.toMatchObject({ reason: 'redo' });
+    expect(await approved(() => rollback('3')).then(content)).toBe('version: 3\n');
     expect(await rollback('4').then(content)).toBe('version: 2\n');
     await expect(center.rollbacks.rollback(anonymous, billing)).rejects.toThrow('no login');
     const request = await requestOf(rollback('1'));
@@ -346,9 +346,10 @@ describe('a protected environment', () => {
       world.whileTimePasses(
         center.releases.release(ann, { env, documents: [billing], preflight: { override } }),
       );
-    const plain = await requestOf(overriding());
-    await expect(overriding()).rejects.toThrow('running instances reject its values');
-    expect(await approvals.decide(bob, plain, 'approved')).toMatchObject({
+    await expect(overriding()).rejects.toMatchObject({ reason: 'preflight-rejected' });
+    const first = await requestOf(overriding('v2 needs it'));
+    await expect(overriding('v2 needs it')).rejects.toThrow('running instances reject its values');
+    expect(await approvals.decide(bob, first, 'approved')).toMatchObject({
       diffs: [{ instances: 2 }],
       preflightResult: {
         state: 'rejected',

@@ -70,7 +70,7 @@ describe('a release without changes', () => {
     await center.rollbacks.rollback(ann, main);
     const request = { env, documents: [main], skipUnchanged: true, ...options };
     expect((await center.releases.release(ann, request)).documents).toEqual([]);
-    await center.rollbacks.rollback(ann, main);
+    await center.rollbacks.rollback(ann, { ...main, to: '2' });
     const { current, draft } = await center.drafts.read(ann, main);
     expect([current?.content, draft?.content]).toEqual(['a: 2\n', expected]);
   });

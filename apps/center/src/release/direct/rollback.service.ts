@@ -249,21 +249,25 @@ export class RollbackService {
   }
 }
 
-/** @param undo the current release. */
+/**
+ * Only a restore brings back several namespaces together.
+ *
+ * @param undo the current release.
+ */
 function redoError(
   id: NamespaceId,
   { number, basedOn, restore, createdAt, group }: ReleaseHead,
 ): CenterError {
-  const justBefore = new Date(createdAt - 1).toISOString();
-  const [verb, remedy] =
-    restore === undefined
-      ? [
-          'rolled back',
-          `restore it from the history, or add --to ${basedOn}${group ? ', which changes only this namespace' : ''}`,
-        ]
-      : ['undone', `run \`conclave config restore ${id.app} --env ${id.env} --to ${justBefore}\``];
-  const by = `${restore === undefined ? '' : 'the restore in '}release ${number}`;
-  const message = `release ${basedOn} of ${refText(id)} has already been ${verb} by ${by}, and this rollback would bring it back; nothing was changed; if you want that, ${remedy}`;
+  const command = `conclave config restore ${id.app} --env ${id.env} --to ${new Date(createdAt - 1).toISOString()}`;
+  const wholeApp = `restore the app from its timeline, or run \`${command}\``;
+  const alone = `restore it from the history, or add --to ${basedOn}`;
+  const ofRollback =
+    group === undefined ? alone : `${alone} for this namespace alone; for all of them, ${wholeApp}`;
+  const [undone, remedy] =
+    restore === undefined ? ['rolled back by', ofRollback] : ['undone by the restore in', wholeApp];
+  const message =
+    `release ${basedOn} of ${refText(id)} has already been ${undone} release ${number}, and this rollback would bring it back; ` +
+    `nothing was changed; if you want that, ${remedy}`;
   return new CenterError({ code: 'conflict', reason: 'redo', message });
 }
 

@@ -48,7 +48,8 @@ export async function check(
   return exitCodes.failed;
 }
 
-function isUnanswered(preflight: Preflight | undefined): boolean {
+/** True if instances are running, and none has responded. */
+export function isUnanswered(preflight: Preflight | undefined): boolean {
   const groups = preflight?.groups ?? [];
   const hasResponse = groups.some(({ reason }) => reason === undefined || reason === 'no-validators');
   return groups.length > 0 && !hasResponse;
