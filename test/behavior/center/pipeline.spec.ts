@@ -10,7 +10,7 @@ const env = 'prod';
 const fixture = useFixture();
 const center = fixture.admin({ author: { kind: 'program', name: 'test' } });
 
-beforeAll(() => center.createEnv({ name: env }));
+beforeAll(() => center.createEnv({ name: env, isProduction: false }));
 
 const config = (line: string) => fixture.config(...line.split(' '), '--env', env);
 const set = (app: string, namespace: string, max: number) =>
@@ -116,7 +116,7 @@ describe('--rollback-on-failure', () => {
       if (max === 2) await new Promise((_, reject) => (fail = () => reject(new RangeError('unusable'))));
     });
     await expect.poll(() => center.instances(env, 'late')).toHaveLength(1);
-    expect((await config('verdict late/billing')).stderr).toContain('has no verdict');
+    expect((await config('verdict late/billing')).code).toBe(0);
     await set('late', 'billing', 2);
     expect(await config('release late/billing --rollback-on-failure')).toMatchObject({ code: 0 });
     const rerun = fixture.begin('release', 'late/billing', '--wait', '--env', env);

@@ -212,44 +212,24 @@ describe.for(versionsSince('0.5.0'))(
     /** The rows that archives have from 0.6.0 on. */
     function declareLaterTests(): void {
       it.for([
-        { name: productionEnvs.created, hasRow: true, rollbackOnFailure: false, pauseOnWorseRequests: true },
-        {
-          name: productionEnvs.withRollback,
-          hasRow: true,
-          rollbackOnFailure: true,
-          pauseOnWorseRequests: true,
-        },
-        {
-          name: productionEnvs.withoutPause,
-          hasRow: true,
-          rollbackOnFailure: false,
-          pauseOnWorseRequests: false,
-        },
-        {
-          name: productionEnvs.imported,
-          hasRow: false,
-          rollbackOnFailure: false,
-          pauseOnWorseRequests: false,
-        },
-        {
-          name: productionEnvs.markedLater,
-          hasRow: false,
-          rollbackOnFailure: false,
-          pauseOnWorseRequests: false,
-        },
+        { name: productionEnvs.created, hasRow: true },
+        { name: productionEnvs.withRollback, hasRow: true },
+        { name: productionEnvs.withoutPause, hasRow: true },
+        { name: productionEnvs.imported, hasRow: false },
+        { name: productionEnvs.markedLater, hasRow: false },
       ])(
-        'keeps the policy of the production environment $name',
-        async ({ name, hasRow, ...policy }, { expect }) => {
+        'protects the production environment $name, whatever its stored policy says',
+        async ({ name, hasRow }, { expect }) => {
           const { kv } = connect();
           const { entries } = await kv.range(policyKey(name), { revision: BigInt(record.fleet.revision) });
           expect(entries).toHaveLength(hasRow ? 1 : 0);
           expect(await root.envs()).toContainEqual(expect.objectContaining({ name, isProduction: true }));
-          expect(await root.envPolicy(name)).toEqual(policy);
+          expect(await root.envPolicy(name)).toEqual({ rollbackOnFailure: true, pauseOnWorseRequests: true });
 
           const document = { app: 'shop', namespace: 'billing' };
           await root.editDraft({ env: name, ...document }, { set: { max: 1 } });
           const released = await root.release({ env: name, documents: [document] });
-          expect(released.policy?.rollBack).toBe(policy.rollbackOnFailure ? 'default' : undefined);
+          expect(released.policy?.rollBack).toBe('default');
         },
       );
 

@@ -1,9 +1,10 @@
-import { type NamespaceName, type Rollout, type RolloutPlan } from '@conclave/center-api';
+import { type CreateRelease, type NamespaceName, type Rollout, type RolloutPlan } from '@conclave/center-api';
 import { type Clock, configClass, type ConclaveClient, type ConfigOptions } from '@conclave/client';
 import { stepsOf } from '@conclave/client/internal';
 import { fakeConclave } from '@conclave/client/testing';
 import { etcdserverpb as pb } from '@conclave/protocol';
 import { RolloutService } from '../release/rollout/rollout.service.js';
+import { EnvPolicyService } from '../release/verdict/env-policy.service.js';
 import { openTestCenter, person, type TestCenter } from './test-center.js';
 
 export const ann = person('Ann');
@@ -86,6 +87,8 @@ export class RolloutWorld {
     for (let count = 0; count < centers; count += 1) await world.startCenter({ hasRoutes });
     const { catalogue } = world.any.center;
     await catalogue.createEnv(ann, { name: 'prod', isProduction: true });
+    // A spec that wants automatic rollbacks asks for them.
+    await world.any.center.app.get(EnvPolicyService).change(ann, 'prod', { rollbackOnFailure: false });
     await catalogue.createApp(ann, { name: 'shop' });
     for (const name of ['billing', 'limits'])
       await catalogue.createNamespace(ann, 'shop', { name, isPublic: true });
@@ -163,9 +166,13 @@ export class RolloutWorld {
     for (const name of names) await this.any.center.drafts.edit(ann, name, { set });
   }
 
-  async release(set: Record<string, string | number>, documents: readonly NamespaceName[]): Promise<void> {
+  async release(
+    set: Record<string, string | number>,
+    documents: readonly NamespaceName[],
+    fields: Partial<CreateRelease> = {},
+  ): Promise<void> {
     await this.edit(set, documents);
-    await this.whileTimePasses(this.any.center.releases.release(ann, { env: 'prod', documents }));
+    await this.whileTimePasses(this.any.center.releases.release(ann, { env: 'prod', documents, ...fields }));
   }
 
   /** Rolls out version 2 of both namespaces. */

@@ -51,6 +51,30 @@ function joined(facts: ReleaseFacts): string {
   return [tone, sentence, ...notes, nextStep].filter(Boolean).join(' | ');
 }
 
+it('names the signal of a failure that may be intended, until it is cleared', () => {
+  const comparison = {
+    app: 'shop',
+    instance: 'a',
+    route: 'call PAY_URL',
+    canary: { affected: 40, total: 40 },
+  };
+  const findings = [{ signal: 'lost-traffic', effect: 'fails', comparison }] as const;
+  const failed = verdictOf({ state: 'failed', mayBeIntended: true, work: { apps: [], findings } });
+  expect(textOf(failed)).toMatch(
+    /^bad \| Failed: call PAY_URL: 40 of 40 expected calls were not made.*never rolled back.*Roll it back now.*--expect-errors/,
+  );
+  expect(textOf({ ...failed, cleared: 'payments are off' })).toBe(
+    'warn | Failed, and cleared as expected: payments are off',
+  );
+});
+
+it('does not say that nothing has failed when only unsupported instances run', () => {
+  const documents = [{ ...release, evidence: [], unsupported: 2 }];
+  expect(textOf(verdictOf({ state: 'untested', documents }))).toMatch(
+    /^warn \| Untested: only unsupported instances run/,
+  );
+});
+
 it('states the evidence of a release that has passed, and of one that still bakes', () => {
   const evidence = '412 requests, 0 failed (0 of 910 before); 1 health check';
   expect(textOf(verdictOf({ work: workWith(0) }, checked))).toBe(

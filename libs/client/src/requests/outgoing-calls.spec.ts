@@ -221,7 +221,7 @@ describe('outgoing calls', () => {
     await connectTo({ host: '127.0.0.1', port: await closedPort() });
     const { calls, ...others } = source.sample('recent');
     expect(calls).toHaveLength(1);
-    expect(others).toMatchObject({ routes: [], work: [], latest: [] });
+    expect(others).toMatchObject({ routes: [], work: [], latest: calls });
   });
 
   it('are left out of the baseline if their errors ended with an undone value', async () => {

@@ -1,4 +1,4 @@
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it } from 'vitest';
 import { Retries } from '../retries.js';
 import { servingRequests } from '../served-requests.js';
 import { addBilling } from './billing.js';
@@ -20,7 +20,7 @@ export function requestStories(ui: ProductionConsole): void {
         .config.ref(Retries);
     }
     const { root } = fixture;
-    onTestFinished(async () => void (await root.changeEnvPolicy('dev', { pauseOnWorseRequests: false })));
+    await root.changeEnvPolicy('dev', { pauseOnWorseRequests: false });
     await ui.openAs('root', '/-/environments');
     await ui.role('region', 'dev').getByLabel('Pause rollouts on worse requests').click();
     await expect.poll(() => root.envPolicy('dev')).toMatchObject({ pauseOnWorseRequests: true });

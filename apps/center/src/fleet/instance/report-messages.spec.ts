@@ -31,6 +31,8 @@ async function seenBy(principal = ann): Promise<string> {
   ]);
 }
 
+const overridden = { preflight: { override: 'tests the reports' } };
+
 it.each<[string, () => unknown]>([
   ['a sibling in the release', () => rejecting((version) => [`version: is ${String(version)}`])],
   [
@@ -41,7 +43,7 @@ it.each<[string, () => unknown]>([
 ])('shows the message of %s only to the viewers of what it quotes', async (_, reject) => {
   await reject();
   await world.edit({ version: 'private-value' }, [limits]);
-  await world.release({ other: 1 }, [billing, limits]);
+  await world.release({ other: 1 }, [billing, limits], overridden);
   expect(await seenBy()).toContain('private-value');
   const seen = await seenBy(userWith('bob', 'config:viewer:prod/shop/billing'));
   expect(seen).toContain('"state":"rejected"');
@@ -52,7 +54,7 @@ it('reports a rejection whose message exceeds the size of a request', async () =
   await rejecting(() =>
     Array.from({ length: 20_000 }, (_, at) => `hosts.${at}: ${'is invalid; '.repeat(10)}`),
   );
-  await world.release({ version: 2 }, [limits]);
+  await world.release({ version: 2 }, [limits], overridden);
   await world.conclave.advance('2s');
   const { entries } = await world.store.kv.range('/conclave/instances/', { prefix: true });
   expect(entries[0]!.text.length).toBeLessThan(3_000);

@@ -11,6 +11,7 @@ import { Instances } from './instances.js';
 let world: SecretWorld;
 beforeEach(async () => {
   world = await SecretWorld.openWithFakeTime();
+  await world.center.catalogue.changeEnv(root, 'prod', { isProduction: false });
   await rotate('one');
 });
 afterEach(() => world.close());
@@ -25,10 +26,12 @@ async function release(name: NamespaceName, policy?: ReleasePolicy) {
     env: 'prod',
     documents: [name],
     allowMissingKeys: 'test',
+    preflight: { override: 'test' },
     ...(policy && { policy }),
   });
   await Promise.all([releasing, world.conclave.advance('4s')]);
-  await world.conclave.advance('2s');
+  // A secret is confirmed only after the verdict, whose bake takes 3 s.
+  await world.conclave.advance('4s');
 }
 
 async function start(instanceId: string, options: PooledOptions = {}) {
@@ -112,7 +115,7 @@ it('never counts as closed while a frozen instance goes missing', async () => {
   await rotate('two');
   const states = new Set<string | undefined>();
   for (let step = 0; step < 100; step += 1) {
-    states.add((await rotations())?.[0]?.instances[0]?.state);
+    states.add((await rotations())?.[0]?.instances.find(({ instance }) => instance === 'frozen')?.state);
     await world.conclave.advance('200ms');
   }
   expect([...states]).toEqual(['open', 'missing']);

@@ -60,13 +60,16 @@ it('delays no verdict', async () => {
 it('is no evidence of success', async () => {
   await terminate(supported);
   await world.release('good', { policy: { rollBack: true, bakeMs: 1_000 } });
-  expect(await world.verdictAfter(5)).toMatchObject({ state: 'untested', documents: [{ evidence: [] }] });
+  expect(await world.verdictAfter(5)).toMatchObject({
+    state: 'untested',
+    documents: [{ evidence: [], unsupported: 1 }],
+  });
 });
 
 it('does not prevent an automatic rollback', async () => {
   await world.release('bad');
   await world.verdictAfter(2);
-  expect(await world.history()).toEqual(['3 restores 1', '2 failed', '1']);
+  expect(await world.history()).toEqual(['3 restores 1', '2 failed', '1 untested']);
 });
 
 it('is not asked in preflight, and blocks neither a release nor its rollback under enforcement', async () => {
@@ -77,7 +80,7 @@ it('is not asked in preflight, and blocks neither a release nor its rollback und
   const { preflight } = await releases.release(ann, { env, documents: [billing] });
   expect(preflight).toMatchObject({ state: 'not-checked', groups: [{ reason: 'unsupported' }] });
   await rollbacks.rollback(ann, billing);
-  expect((await world.history())[0]).toBe('3 restores 1');
+  expect((await world.history())[0]).toBe('3 restores 1 pending');
 });
 
 it('gets no trial', async () => {

@@ -3,11 +3,11 @@ import { type RequestCounts, requestOutcomes, workKindOf } from '@conclave/confi
 import { probeMatches } from './failed-probes.js';
 import { lostMatches } from './lost-work.js';
 import { longPast, type Past, pastMin } from './past.js';
-import { type Difference, durationOf, failuresOf, type Match, newest, type Period } from './periods.js';
+import { type Difference, durationOf, type Match, newest, type Period } from './periods.js';
 import { bound, rateOf, worseFrom } from './rates.js';
 import { type Measure, measuresOf, serverErrors } from './signals.js';
 import { strengthOf } from './stored-evidence.js';
-import { allRoutes, isSum, noCounts, sumNameOf, totalOf } from './tally.js';
+import { allRoutes, isCall, isSum, noCounts, sumNameOf, totalOf } from './tally.js';
 
 export interface Comparison {
   /** At most one for each signal. */
@@ -106,26 +106,18 @@ function matchesOn(
   past: Past | undefined,
   withOthers: readonly Period[],
 ): readonly Match[] {
-  const cellOf = ({ ms, canary, others }: Period): Cell => ({
-    ms,
-    canary: canary.get(route) ?? noCounts,
-    others: others?.get(route) ?? noCounts,
-  });
   const latest = newest(
     periods.filter(({ canary }) => canary.has(route)),
     latestMs,
     1,
-  ).map(cellOf);
+  ).map((each) => cellOf(each, route));
   let windows: readonly (readonly Cell[])[] | undefined;
   return measuresOf(route).flatMap((measure) => {
     const now = ratioOf(latest, 'canary', measure.onCanary);
     if (now.affected <= measure.minEffect * now.total) return [];
-    windows ??= windowsOf(periods.map(cellOf));
+    windows ??= windowsOf(periods.map((each) => cellOf(each, route)));
     const baselines = baselinesOf(past, route, measure);
-    const sharedRates = [withOthers, withOthers.slice(-1)].flatMap((some) =>
-      [route, sumNameOf(route)].map((name) => rateOf(failuresOf(some, 'others', name))),
-    );
-    const sharedRate = measure === serverErrors ? Math.max(...sharedRates) : 0;
+    const sharedRate = sharedRateOf(withOthers, route, measure);
     const countsNotFound = measure.signal === 'client-errors' && measure.ignoresNotFound !== true;
     return windows
       .filter((window) => !countsNotFound || !hasOnlyAddedNotFound(window, route, past))
@@ -135,6 +127,27 @@ function matchesOn(
         ),
       );
   });
+}
+
+/** Often one worker makes all calls of a kind, so the other instances' calls to other addresses say nothing. */
+function sharedRateOf(withOthers: readonly Period[], route: string, { onBaseline }: Measure): number {
+  if (isCall(route)) return 0;
+  const rates = [withOthers, withOthers.slice(-1)].flatMap((periods) =>
+    [route, sumNameOf(route)].map((name) =>
+      rateOf(
+        ratioOf(
+          periods.map((each) => cellOf(each, name)),
+          'others',
+          onBaseline,
+        ),
+      ),
+    ),
+  );
+  return Math.max(...rates);
+}
+
+function cellOf({ ms, canary, others }: Period, route: string): Cell {
+  return { ms, canary: canary.get(route) ?? noCounts, others: others?.get(route) ?? noCounts };
 }
 
 /** True when the 404s have come in addition to the usual requests, as those of a scanner do. */

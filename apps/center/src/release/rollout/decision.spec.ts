@@ -528,7 +528,13 @@ table('tasks', [
     'an exit needs no replacement once it is usual',
     { ...usual, progress: unexplained(2_000) },
     'wait',
-    { canaries: 'a', replacements: 0, unexplained: 0 },
+    { replacements: 0, unexplained: 0 },
+  ],
+  [
+    'no running server takes its place, because the canary may have been a young server',
+    { ...usual, progress: unexplained(2_000) },
+    'wait',
+    { canaries: '', finishStep: 0 },
   ],
   [
     'other exits stay unexplained',

@@ -283,10 +283,10 @@ describe('what nothing has tested', () => {
     expect(await world.any.center.app.get(DeclaredService).keys(ann, billing)).toMatchObject({
       isOpen: true,
     });
-    await world.edit({ 'db.port': 1, DB_PROT: 2 }, [billing]);
+    await world.edit({ 'db.port': 1, DB_USER: 2 }, [billing]);
     const { documents } = await world.whileTimePasses(
       world.any.center.releases.release(ann, { env, documents: [billing] }),
     );
-    expect(documents[0]?.warnings).toEqual([{ path: 'DB_PROT', kind: 'not-permitted' }]);
+    expect(documents[0]?.warnings).toEqual([{ path: 'DB_USER', kind: 'not-permitted' }]);
   });
 });

@@ -362,6 +362,27 @@ describe('a signal that can be intended', () => {
     expect(await (await rollOut()).after('35s')).toMatchObject({ state });
   });
 
+  it('pauses an only instance, by its own baseline', async () => {
+    await open(1, denies);
+    expect(await (await rollOut()).after('20s')).toMatchObject({
+      state: 'paused',
+      reason: { code: 'client-errors' },
+    });
+  });
+
+  it('pauses for calls that stop while the requests continue', async () => {
+    await open(
+      2,
+      () => [200],
+      ({ isChanged }) => (isChanged ? [] : Array.from({ length: 3 }, () => ['PAYMENT_URL', false])),
+    );
+    const { state, reason } = await (await rollOut()).after('28s');
+    expect([state, reason?.code]).toEqual(['paused', 'lost-traffic']);
+    expect(reason?.detail).toMatch(
+      /^call PAYMENT_URL: \d+ of \d+ expected calls were not made on the canary/,
+    );
+  });
+
   it('aborts at the deadline without a decision, also after a user had paused', async () => {
     await open(3, denies);
     const { rollout, after } = await rollOut({ deadlineMs: 20_000 });
@@ -370,11 +391,11 @@ describe('a signal that can be intended', () => {
     expect(await after('10s')).toMatchObject({ state: 'aborted', reason: { code: 'undecided' } });
   });
 
-  it('only warns where the environment does not pause, which is the default outside production', async () => {
+  it('only warns where the environment has opted out of pausing', async () => {
     await open(3, denies);
     const policies = world.any.center.app.get(EnvPolicyService);
     await world.any.center.catalogue.createEnv(ann, { name: 'test' });
-    expect(await policies.read(ann, 'test')).toMatchObject({ pauseOnWorseRequests: false });
+    expect(await policies.read(ann, 'test')).toMatchObject({ pauseOnWorseRequests: true });
     await policies.change(ann, 'prod', { rollbackOnFailure: true });
     expect(await policies.read(ann, 'prod')).toEqual({ rollbackOnFailure: true, pauseOnWorseRequests: true });
     await policies.change(ann, 'prod', { pauseOnWorseRequests: false });

@@ -72,7 +72,10 @@ describe('a bake', () => {
       documents: [{ evidence: [{ state: 'failed', instances: ['a', 'b'] }] }],
       work: { findings: [{ effect: 'fails', comparison: { route } }], apps: [{ worst: [{ name: route }] }] },
     });
-    expect([await world.history(), await openRows()]).toEqual([['3 restores 1', '2 failed', '1'], []]);
+    expect([await world.history(), await openRows()]).toEqual([
+      ['3 restores 1', '2 failed', '1 untested'],
+      [],
+    ]);
   });
 
   it.each([
@@ -101,7 +104,7 @@ describe('a bake', () => {
     world.base.conclave.clock.setTimer(3_000, () => clock.resume());
     await world.release('/pay');
     await world.verdictAfter(30);
-    expect(await world.history()).toEqual(['3 restores 1', '2 failed', '1']);
+    expect(await world.history()).toEqual(['3 restores 1', '2 failed', '1 untested']);
   });
 
   it('shows in the verdict and the history that a user has rolled back a release that had passed', async () => {
@@ -114,22 +117,11 @@ describe('a bake', () => {
     expect((await history.releases(ann, billing))[1]).toMatchObject({ afterVerdict: 'rolled-back' });
   });
 
-  it('warns of outgoing calls that fail while every request succeeds', async () => {
-    await fleet({ work: withCalls((mode) => mode === 'wrong-url') });
-    await world.release('wrong-url');
-    expect(await world.verdictAfter(63)).toMatchObject({
-      state: 'untested',
-      work: {
-        findings: [{ signal: 'failed-calls', effect: 'warns', comparison: { route: 'call PAYMENT_URL' } }],
-      },
-    });
-  });
-
   it('rolls back failing requests of an instance whose calls were already failing', async () => {
     await fleet({ work: withCalls(() => true) });
     await world.release('/pay');
     await world.verdictAfter(30);
-    expect(await world.history()).toEqual(['3 restores 1', '2 failed', '1']);
+    expect(await world.history()).toEqual(['3 restores 1', '2 failed', '1 untested']);
   });
 
   it('takes successful calls for no evidence', async () => {
@@ -149,17 +141,14 @@ describe('a bake', () => {
     expect(await world.verdictAfter(10)).toMatchObject({ state: 'working' });
   });
 
-  it.each([
-    ['warns', 'denies', {}],
-    ['expected', '/pay', { expectErrors: 'payments are off' }],
-  ])('keeps a release with the effect %s, but does not call it working', async (effect, mode, fields) => {
+  it.each(['denies', '/pay'])('keeps %s if it expects errors, but does not call it working', async (mode) => {
     await fleet();
-    await world.release(mode, { policy: { rollBack: true }, ...fields });
+    await world.release(mode, { policy: { rollBack: true }, expectErrors: 'payments are off' });
     expect(await world.verdictAfter(63)).toMatchObject({
       state: 'untested',
-      work: { findings: [{ effect }] },
+      work: { findings: [{ effect: 'expected' }] },
     });
-    expect((await activity()).includes('errors-expected')).toBe(effect === 'expected');
+    expect(await activity()).toContain('errors-expected');
   });
 
   it.each([
@@ -181,7 +170,13 @@ describe('a bake', () => {
     await world.verdictAfter(6);
     await world.release('/pay');
     await world.verdictAfter(25);
-    expect(await world.history()).toEqual(['5 restores 3', '4 failed', '3', '2', '1']);
+    expect(await world.history()).toEqual([
+      '5 restores 3',
+      '4 failed',
+      '3 working',
+      '2 failed',
+      '1 untested',
+    ]);
   });
 
   it('keeps a partial hotfix during an outage that has outlasted a rollback', async () => {
@@ -208,7 +203,7 @@ describe('a bake', () => {
     await world.verdictAfter(63);
     await world.release('/pay');
     await world.verdictAfter(20);
-    expect(await world.history()).toEqual(['4 restores 2', '3 failed', '2 working', '1']);
+    expect(await world.history()).toEqual(['4 restores 2', '3 failed', '2 working', '1 untested']);
   });
 
   it.each([
@@ -223,8 +218,8 @@ describe('a bake', () => {
   });
 
   it.each([
-    ['succeeded', ['3 restores 1', '2 failed', '1']],
-    ['failed', ['2 untested', '1']],
+    ['succeeded', ['3 restores 1', '2 failed', '1 untested']],
+    ['failed', ['2 untested', '1 untested']],
   ])('compares a task with the last runs of its build, whose jobs %s', async (before, history) => {
     const work: Work = (mode, counter, now) => jobs(before === 'failed' ? '/pay' : mode, counter, now);
     const run = async (name: string) => {
@@ -280,7 +275,7 @@ describe('a bake', () => {
     world.base.any.clock.suspend();
     await world.base.startCenter();
     await world.verdictAfter(40);
-    expect(await world.history()).toEqual(['3 restores 1', '2 failed', '1']);
+    expect(await world.history()).toEqual(['3 restores 1', '2 failed', '1 untested']);
   });
 
   it("shows another team only that its app's work is worse", async () => {
@@ -320,7 +315,7 @@ describe('a verdict without a rollback', () => {
     await fleet();
     await world.release('/pay', { policy: {} });
     await world.verdictAfter(20);
-    expect(await world.history()).toEqual(['2 failed', '1']);
+    expect(await world.history()).toEqual(['2 failed', '1 untested']);
     const troubled = await world.base.any.center.app.get(InstanceService).troubledProgress(ann, 'prod');
     expect(troubled).toMatchObject([{ release: '2', hasObservedFailure: true }]);
   });
@@ -338,7 +333,7 @@ describe('a verdict without a rollback', () => {
     const troubled = await world.base.any.center.app.get(InstanceService).troubledProgress(ann, 'prod');
     expect(troubled).toMatchObject([{ release: '2', hasObservedFailure: true }]);
     expect((await activity()).filter((action) => action === 'release-failed')).toHaveLength(1);
-    expect([await world.history(), await openRows()]).toEqual([['2 working', '1'], []]);
+    expect([await world.history(), await openRows()]).toEqual([['2 working', '1 untested'], []]);
   });
 
   it('writes nothing after the first minute', async () => {

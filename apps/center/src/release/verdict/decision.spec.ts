@@ -50,6 +50,10 @@ const baked = { bake, observedMs: 60_000 };
 const overdue = { observedMs: 60_000 };
 const never = { policy: { rollBack: 'never' } } as const;
 const byDefault = { policy: { rollBack: 'default' } } as const;
+const all = { policy: { rollBack: 'requested', percentage: 100 } } as const;
+const finding = (fields: Partial<StoredFinding>): Given => ({
+  requests: { findings: [{ signal: 'client-errors', ...fields } as StoredFinding] },
+});
 const half = { policy: { rollBack: 'requested', percentage: 50 } } as const;
 const timeout = { policy: { rollBack: 'requested', timeoutMs: 10_000 } } as const;
 const both = { documents: [document(), document({ namespace: 'other' })] };
@@ -68,7 +72,7 @@ table('the state', [
   [
     'is untested after a warning',
     [works],
-    { ...baked, requests: { findings: [{} as StoredFinding] } },
+    { ...baked, ...finding({ signal: 'failed-calls', route: 'call (other)' }) },
     'untested',
   ],
   [
@@ -104,6 +108,51 @@ table('the state', [
   ],
 ]);
 
+table('a signal that can be intended', [
+  ['does not end the bake', [works], { bake, ...finding({}) }, 'pending'],
+  [
+    'fails the release at the end of the bake, which must be proven',
+    [works],
+    { ...baked, ...finding({}) },
+    'failed, not-caused',
+    { mayBeIntended: true, needsProof: true, needsFollowUp: false },
+  ],
+  ['names no obstacle without a rollback policy', [works], { ...baked, ...never, ...finding({}) }, 'failed'],
+  [
+    'does not prevent the rollback for a failure',
+    [fails()],
+    { ...baked, ...finding({}) },
+    'failed, roll back main',
+  ],
+  [
+    'only warns when it is expected',
+    [works],
+    { ...baked, ...finding({}), expectErrors: 'maintenance' },
+    'untested',
+  ],
+  [
+    'prevents a success when a newer release ends the bake',
+    [],
+    { bake, ...finding({}), findings: [undefined] },
+    'superseded',
+  ],
+]);
+
+table('an instance that was already failing', [
+  ['is ignored without a percentage', [works, failedBefore], baked, 'working'],
+  ['is ignored without a rollback policy too', [works, failedBefore], { ...baked, ...never }, 'working'],
+]);
+
+table('a bake that a crash has restarted', [
+  ['is untested if a timeout cuts it off', [works, crash], { bake, ...timeout }, 'untested'],
+  [
+    'is working once it is complete',
+    [works, crash],
+    { ...baked, bake: { ...bake, isRestarted: true } },
+    'working',
+  ],
+]);
+
 table('a rollback', [
   ['follows the failure of a healthy instance', [works, fails()], {}, 'failed, roll back main'],
   [
@@ -119,21 +168,21 @@ table('a rollback', [
   [
     'awaits the bake of the healthy instances',
     [works, failedBefore],
-    {},
+    all,
     'pending, not-caused',
     { bake: { ms: 60_000 } },
   ],
   [
     'awaits healthy instances that are pending',
     [waits(), failedBefore],
-    {},
+    all,
     'pending, not-caused',
     { bake: undefined },
   ],
   [
     'does not happen if they survive it',
     [works, failedBefore],
-    baked,
+    { ...baked, ...all },
     'failed, not-caused',
     { needsProof: true },
   ],
@@ -162,7 +211,7 @@ table('a rollback', [
   [
     'does not follow a timeout next to an old failure',
     [waits(), failedBefore],
-    overdue,
+    { ...overdue, ...all },
     'failed, not-caused',
     { needsProof: false },
   ],

@@ -27,7 +27,7 @@ describe("an environment's default", () => {
     await world.start('a');
     await world.release('bad', {});
     await stateAfter(1.5);
-    expect(await world.history()).toEqual(['3 restores 1', '2 failed', '1']);
+    expect(await world.history()).toEqual(['3 restores 1', '2 failed', '1 untested']);
   });
 
   it('can be bypassed only with a reason, which is audited', async () => {
@@ -39,7 +39,7 @@ describe("an environment's default", () => {
       });
     await world.release('bad', { skipRollback: 'migration' });
     await stateAfter(5);
-    expect(await world.history()).toEqual(['2 failed', '1']);
+    expect(await world.history()).toEqual(['2 failed', '1 untested']);
     expect(await world.base.any.center.activity.list(ann, 'prod')).toContainEqual(
       expect.objectContaining({ action: 'rollback-skipped', comment: 'migration' }),
     );
@@ -76,7 +76,7 @@ describe("an environment's default", () => {
       '4 restores 2',
       '3 failed',
       '2 working',
-      '1',
+      '1 untested',
     ]);
   });
 
@@ -134,7 +134,7 @@ describe("an environment's default", () => {
     await stateAfter(2);
     clock.suspend();
     await stateAfter(45);
-    expect(await world.history()).toEqual(['3 restores 1', '2 failed', '1']);
+    expect(await world.history()).toEqual(['3 restores 1', '2 failed', '1 untested']);
   });
 
   it('is reversed only by naming the failed release, and does not apply to that undo', async () => {

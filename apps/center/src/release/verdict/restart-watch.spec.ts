@@ -55,7 +55,7 @@ describe('the work of the first processes with a restart-only value', () => {
     });
     const troubled = await world.base.any.center.app.get(InstanceService).troubledProgress(ann, 'prod');
     expect(troubled).toMatchObject([{ release: '2', hasObservedFailure: true }]);
-    expect([await world.history(), await isWatched()]).toEqual([['2 untested', '1'], false]);
+    expect([await world.history(), await isWatched()]).toEqual([['2 untested', '1 untested'], false]);
   });
 
   it('is compared across builds if the deployment has ended during the bake', async () => {

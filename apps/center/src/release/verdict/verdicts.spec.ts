@@ -27,14 +27,14 @@ describe('a verdict', () => {
     expect(await evidence()).toEqual([
       { state: 'working', app: 'shop', count: 2, instances: ['a', 'b'], checks: { handler: 1 } },
     ]);
-    expect(await world.history()).toEqual(['2 working', '1']);
+    expect(await world.history()).toEqual(['2 working', '1 untested']);
   });
 
-  it('is untested without instances, and absent without a policy', async () => {
+  it('is untested without instances, also without a policy', async () => {
     await world.release('bad');
     expect(await stateAfter(1)).toBe('untested');
     await world.release('other', {});
-    expect(await stateAfter(1)).toBeUndefined();
+    expect(await world.verdictAfter(1)).toMatchObject({ state: 'untested', policy: { rollBack: 'never' } });
   });
 
   it.each([
@@ -45,9 +45,9 @@ describe('a verdict', () => {
     async (mode, cause, reason) => {
       await world.base.startCenter();
       await world.start('a');
-      await world.release(mode);
+      await world.release(mode, { policy: { rollBack: true }, preflight: { override: 'tests the verdict' } });
       expect(await world.verdictAfter(20)).toMatchObject({ rollback: { documents: [{ release: '3' }] } });
-      expect(await world.history()).toEqual(['3 restores 1', '2 failed', '1']);
+      expect(await world.history()).toEqual(['3 restores 1', '2 failed', '1 untested']);
       expect(await evidence()).toMatchObject([{ cause, reason: expect.stringContaining(reason) as string }]);
       expect((await world.base.any.center.history.releases(ann, billing))[0]?.releasedBy).toEqual(ann.actor);
     },
@@ -60,7 +60,7 @@ describe('a verdict', () => {
     expect(await stateAfter(1)).toBe('failed');
     await world.release('bad too', { policy: { percentage: 50, rollBack: true } });
     await stateAfter(63);
-    expect(await world.history()).toEqual(['3 working', '2 failed', '1']);
+    expect(await world.history()).toEqual(['3 working', '2 failed', '1 untested']);
   });
 
   it('is superseded by a rollback, whose success is not its own', async () => {
@@ -68,7 +68,7 @@ describe('a verdict', () => {
     await world.release('bad slow');
     await world.base.any.center.rollbacks.rollback(ann, billing);
     await stateAfter(10);
-    expect(await world.history()).toEqual(['3 restores 1', '2 superseded', '1']);
+    expect(await world.history()).toEqual(['3 restores 1 working', '2 superseded', '1 untested']);
   });
 
   it('says when its rollback restores a release without a result', async () => {
@@ -191,7 +191,7 @@ describe('a changing fleet', () => {
       await stateAfter(2);
       clock.suspend();
       await stateAfter(40);
-      expect(await world.history()).toEqual(['3 restores 1', '2 failed', '1']);
+      expect(await world.history()).toEqual(['3 restores 1', '2 failed', '1 untested']);
     },
   );
 
@@ -266,13 +266,13 @@ describe('a changing fleet', () => {
     await stateAfter(10);
     for (const pod of pods) await end(pod);
     await stateAfter(60);
-    expect(await world.history()).toEqual([`2 ${state}`, '1']);
+    expect(await world.history()).toEqual([`2 ${state}`, '1 untested']);
   });
 
   it.each([
-    [10, 'finishes', ({ client }: Pod) => client.close(), ['2 untested', '1']],
-    [10, 'crashes', crash, ['3 restores 1', '2 failed', '1']],
-    [70, 'crashes', crash, ['2 untested', '1']],
+    [10, 'finishes', ({ client }: Pod) => client.close(), ['2 untested', '1 untested']],
+    [10, 'crashes', crash, ['3 restores 1', '2 failed', '1 untested']],
+    [70, 'crashes', crash, ['2 untested', '1 untested']],
   ])('follows a release %i s after a task, whose next run %s', async (seconds, _, end, history) => {
     await (await world.start('run-1')).client.close();
     await stateAfter(seconds);
@@ -306,7 +306,7 @@ describe('a changing fleet', () => {
     expect(await world.verdictAfter(6)).toMatchObject({ state: 'timed-out', notRolledBack: 'not-caused' });
     await world.release('slow', { policy: { ...policy, timeoutMs: 3_000 } });
     await stateAfter(6);
-    expect(await world.history()).toEqual(['4 restores 2', '3 timed-out', '2 timed-out', '1']);
+    expect(await world.history()).toEqual(['4 restores 2', '3 timed-out', '2 timed-out', '1 untested']);
   });
 
   it('ends the wait for an instance that never comes up', async () => {
@@ -351,7 +351,7 @@ describe('a center that takes over', () => {
     await crash(await world.start('a'));
     await world.base.startCenter();
     await stateAfter(20);
-    expect(await world.history()).toEqual(['3 restores 1', '2 failed', '1']);
+    expect(await world.history()).toEqual(['3 restores 1', '2 failed', '1 untested']);
   });
 
   it.each([
