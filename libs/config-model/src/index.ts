@@ -272,7 +272,7 @@ export {
 export { type ConfigTree, type ConfigValue, isTree, sameValue, setMember } from './value.js';
 export { atOnce } from './steps.js';
 export { rolloutOfRule, rolloutRulePrefix } from './gray/rollout-rule.js';
-export { jobInReason, siblingsInRejection } from './rows/reported-sentences.js';
+export { isDecryptionFailure, jobInReason, siblingsInRejection } from './rows/reported-sentences.js';
 export { type InstanceHealth, isFailing } from './rows/instance-health.js';
 export {
   leastReassuring,
@@ -336,6 +336,7 @@ export {
 export { restartTest } from './declared/restart-rules.js';
 export { KeyChecker, type KeyWarning, keyWarningsMax } from './declared/key-checker.js';
 export { combinedOpenness, keyUse } from './declared/key-use.js';
+export { type Misspelling, misspellingsIn } from './declared/misspellings.js';
 export { mergeKeys } from './declared/merge-keys.js';
 export { secretMask, SecretPaths } from './declared/secret-paths.js';
 export { editDistance, nearest } from './nearest.js';

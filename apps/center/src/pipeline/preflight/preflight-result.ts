@@ -9,6 +9,7 @@ import {
   type PreflightOptions,
   type PreflightViolation,
 } from '@conclave/center-api';
+import { isDecryptionFailure } from '@conclave/config-model';
 import { refOf } from '../../fleet/instance/report-messages.js';
 import { type RoleHolder } from '../../platform/namespace/sharing.js';
 import { type Proposal } from '../publishing/candidate.js';
@@ -41,8 +42,8 @@ export function findingsOf(response: GroupResponse | NotCheckedReason): Findings
   if (typeof response === 'string')
     return { state: 'not-checked', reason: response, checkedBy: [], violations: [] };
   if (response.kind === 'silent') {
-    const { begunBy } = response;
-    return { ...findingsOf('no-response'), ...(begunBy !== undefined && { begunBy }) };
+    const { kind: _kind, ...begun } = response;
+    return { ...findingsOf('no-response'), ...begun };
   }
   if (response.kind === 'ended') {
     const { begunBy } = response;
@@ -116,14 +117,30 @@ export function namedOptions(
   return new HiddenApps(caller, env).named(preflight, groups.filter(isBlocking));
 }
 
-/** The blocking groups that the proposal neither overrides nor acknowledges. */
+/** The blocking groups, except those that only lack a key, if the proposal has an audited reason for missing keys. */
+export function obstacles(
+  { allowMissingKeys = '' }: Proposal,
+  groups: readonly PreflightGroup[],
+): readonly PreflightGroup[] {
+  const lacksOnlyKey = ({ violations }: PreflightGroup): boolean => {
+    const added = violations.filter(({ isNew }) => isNew);
+    return added.length > 0 && added.every(({ message }) => isDecryptionFailure(message));
+  };
+  return groups.filter(
+    (group) => isBlocking(group) && !(allowMissingKeys.trim() !== '' && lacksOnlyKey(group)),
+  );
+}
+
+/** The obstacles that the proposal neither overrides nor acknowledges. */
 export function openObstacles(
   proposal: Proposal,
   groups: readonly PreflightGroup[],
 ): readonly PreflightGroup[] {
   const { override, acknowledge = [] } = namedOptions(proposal, groups) ?? {};
   if (override !== undefined) return [];
-  return groups.filter(isBlocking).filter(({ isOtherApp, app }) => !isOtherApp || !acknowledge.includes(app));
+  return obstacles(proposal, groups).filter(
+    ({ isOtherApp, app }) => !isOtherApp || !acknowledge.includes(app),
+  );
 }
 
 function appsOf(groups: readonly PreflightGroup[]): string {
@@ -138,7 +155,7 @@ export function blockedError(open: readonly PreflightGroup[]): CenterError {
   const rejections = open.filter(({ state }) => state === 'rejected');
   const isOwn = open.some(({ isOtherApp }) => !isOtherApp);
   const subject = rejections.every(({ instances }) => instances === 0)
-    ? 'the declared types'
+    ? 'the declared keys'
     : 'running instances';
   const [problem, fix, what] =
     rejections.length === 0
