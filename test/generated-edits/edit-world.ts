@@ -46,7 +46,7 @@ export class EditWorld {
       });
       return new Response(response.body, { status: response.statusCode });
     };
-    this.client = new CenterClient({ url: '', fetch, author: { kind: 'person', name: 'Root' } });
+    this.client = new CenterClient({ url: '', fetch, author: { kind: 'person', name: 'root' } });
   }
 
   static async open(): Promise<EditWorld> {

@@ -106,7 +106,7 @@ beforeEach(async () => {
   store = connect();
   const { clock } = conclave;
   center = await openTestCenter(store, { wall: () => clock.wall(), clock });
-  await center.catalogue.createEnv(ann, { name: 'prod' });
+  await center.catalogue.createEnv(ann, { name: 'prod', isProduction: false });
   for (const name of ['shop', 'mail']) await center.catalogue.createApp(ann, { name });
   for (const { app, namespace: name } of [billing, shared, mail]) {
     await center.catalogue.createNamespace(ann, app, { name, isPublic: name === 'shared' });

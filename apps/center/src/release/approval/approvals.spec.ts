@@ -325,7 +325,7 @@ describe('a protected environment', () => {
     await expect(rollback()).rejects.toMatchObject({ reason: 'redo' });
     expect(await approved(() => rollback('3')).then(content)).toBe('version: 3\n');
     expect(await rollback('4').then(content)).toBe('version: 2\n');
-    await expect(center.rollbacks.rollback(anonymous, billing)).rejects.toThrow('no login');
+    await expect(center.rollbacks.rollback(anonymous, { ...billing, to: '5' })).rejects.toThrow('no login');
     const request = await requestOf(rollback('1'));
     expect((await approvals.get(bob, request)).diffs).toMatchObject([{ changes: [{ before: 2, after: 1 }] }]);
     await approved(() => rollback('1'));
