@@ -7,14 +7,15 @@ export const waitErrors = ['closed', 'cancelled', 'lock-timeout', 'lease-expired
 /** A call that does not wait can also fail in an outage. */
 export const outageErrors = ['unavailable', 'timeout', 'maybe-applied'] as const;
 
-/** What `close()` does to a hold: a function's lock and a leadership drain, and a bare handle is released at once. */
-export type HoldKind = 'function' | 'handle' | 'leadership';
+/** What `close()` does to a hold: only a bare handle is released at once. */
+export type HoldKind = 'function' | 'handle' | 'handle with function' | 'leadership';
 
 /** One client and the code that uses it. After `close()`, the scenario starts another. */
 export class Application {
   readonly client: ConclaveClient;
-  /** Resolves when `close()` has. Undefined until that is called. */
+  /** Resolves when the first `close()` has. Undefined until that is called. */
   closed: Promise<void> | undefined;
+  private closeMs = 0;
   private readonly holds = new Map<Hold, HoldKind>();
 
   constructor(
@@ -77,6 +78,30 @@ export class Application {
     }
   }
 
+  /** Takes longer than every default time, like queries that no signal can cancel. */
+  async ignoreSignals(hold: Hold): Promise<void> {
+    const { world } = this;
+    world.note(`${hold.title} ignores its signals`);
+    for (let left = world.draw.pick([3, 6, 15]); left > 0 && !world.isCalm; left -= 1)
+      await world.sleep(2_000);
+  }
+
+  /** Lets an error handler close the client soon. Like one for `unhandledRejection`, it has the caller's async context. */
+  closeInHandler(): void {
+    void this.world.sleep(this.world.draw.pick([0, 50, 1_000])).then(() => this.close('a handler'));
+  }
+
+  /** Awaits `close()` in a function that the SDK knows, which must not wait for itself. */
+  async closeInFunction(hold: Hold): Promise<void> {
+    const { world } = this;
+    const began = world.runningMs;
+    const isAlone = [...this.holds.keys()].every((each) => each === hold || each.working === 0);
+    const isPrompt = isAlone && world.isHealthy && world.latencyMs === 0;
+    await this.close(hold.title);
+    if (isPrompt && world.runningMs > began + 1)
+      world.fail('own call', `close() has waited for ${hold.title}`);
+  }
+
   /** Counts the function as work that relies on the hold. */
   async work(hold: Hold, fn: () => Promise<void>): Promise<void> {
     hold.working += 1;
@@ -87,21 +112,23 @@ export class Application {
     }
   }
 
-  /** @param caller the hold whose function closes the client. */
-  close(caller?: Hold): Promise<void> {
-    if (this.closed !== undefined) return this.closed;
+  /** Only the first call can have a `drain`. @param caller for the log. */
+  close(caller?: string): Promise<void> {
     const { world } = this;
-    const drain = world.draw.pick([undefined, undefined, 1_000, 3_000, 25_000]);
-    const title = world.begin(`${this.name} close`, { drain, caller: caller?.title });
-    const workMs = drain === undefined ? 4_000 : drain - Math.min(1_000, drain / 2);
-    const keptMs = { function: workMs, handle: 0, leadership: drain === undefined ? 5_000 : workMs };
-    for (const [hold, kind] of this.holds)
-      hold.limitTo(world.now + (hold === caller && kind === 'function' ? 0 : keptMs[kind]));
+    const isFirst = this.closed === undefined;
+    const drain = isFirst
+      ? world.draw.pick([undefined, undefined, undefined, 1_000, 3_000, 25_000])
+      : undefined;
+    const title = world.begin(`${this.name} close`, { drain, caller });
+    const workMs = drain === undefined ? Infinity : drain - Math.min(1_000, drain / 2);
+    for (const [hold, kind] of this.holds) hold.limitTo(world.now + (kind === 'handle' ? 0 : workMs));
+    if (isFirst) this.closeMs = drain ?? 6_000;
     const began = world.runningMs;
-    this.closed = world.track(title, this.client.close({ drain })).then(() => {
-      if (world.runningMs - began > (drain ?? 6_000) + 1)
+    const closed = world.track(title, this.client.close({ drain })).then(() => {
+      if (world.runningMs - began > this.closeMs + 1)
         world.fail('prompt result', `${title} exceeds its drain`);
     });
-    return this.closed;
+    this.closed ??= closed;
+    return closed;
   }
 }

@@ -1,5 +1,5 @@
 import { type Leadership } from '@conclave/client';
-import { BehaviorSubject } from 'rxjs';
+import { BehaviorSubject, type Observable } from 'rxjs';
 import { type Application, outageErrors, waitErrors } from './application.js';
 import { LeaderWork } from './leader-work.js';
 
@@ -24,7 +24,8 @@ export async function callElection(application: Application, lasting: LastingCan
   const election = draw.pick(electionNames);
   const method = draw.pick(['runAsLeader', 'runAsLeader', 'participate', 'participate', 'campaign'] as const);
   const lease = await application.leaseOptions();
-  const drain = method === 'campaign' ? undefined : draw.pick([undefined, 0, 2_000, 20_000]);
+  const drain =
+    method === 'campaign' ? undefined : draw.pick([undefined, undefined, undefined, 0, 2_000, 20_000]);
   const cooldown = draw.pick([undefined, 0, 3_000]);
   const onLost = draw.pick([undefined, undefined, undefined, 'throw', 'exit'] as const);
   const steps = draw.pick([2, Infinity, Infinity]);
@@ -35,11 +36,11 @@ export async function callElection(application: Application, lasting: LastingCan
     title,
     election,
     ttlMs: lease.ttl,
-    drainMs: drain ?? 5_000,
+    drainMs: drain,
     isOwnFunction: method === 'runAsLeader',
   };
-  const work = (leadership: Leadership, count: number): Promise<void> =>
-    new LeaderWork(application, leadership, term).run(count);
+  const work = (leadership: Leadership, count: number, eligible$?: Observable<boolean>): Promise<void> =>
+    new LeaderWork(application, leadership, { ...term, eligible$ }).run(count);
   const mustCampaign = (): boolean =>
     world.unsettled.has(title) && application.closed === undefined && signal?.aborted !== true;
 
@@ -68,7 +69,9 @@ export async function callElection(application: Application, lasting: LastingCan
           current = state.leadership;
           if (!eligible$.value) world.fail('eligibility', `${title} is elected while it is not eligible`);
           // The application resigns when its work fails.
-          current.waitUntil(work(current, Infinity).catch(() => void state.leadership.resign({ drain })));
+          current.waitUntil(
+            work(current, Infinity, eligible$).catch(() => void state.leadership.resign({ drain })),
+          );
         },
         error: reject,
         complete: resolve,

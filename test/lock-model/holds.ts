@@ -17,7 +17,7 @@ export class Hold {
   working = 0;
   /** The end of the time that the SDK has promised. */
   promisedUntil = 0;
-  /** Until then, the key must outlast running work, also after its signal has aborted. */
+  /** Until then, the key must outlast running work, also after its signal has aborted. No default time lowers it. */
   keptUntil = Infinity;
 
   constructor(

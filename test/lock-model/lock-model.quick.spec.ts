@@ -19,6 +19,16 @@ const plantedBugs: readonly (readonly [string, Rule, (held: Held) => void])[] = 
     (held) => ((held as Leadership).waitUntil = (work) => void work.catch(() => undefined)),
   ],
   [
+    'a resignation whose default drain deletes the key',
+    'running work',
+    (held) => {
+      if (!('resign' in held)) return;
+      const leadership = held as Leadership;
+      const resign = leadership.resign.bind(leadership);
+      leadership.resign = (options) => resign({ ...options, drain: options?.drain ?? '5s' });
+    },
+  ],
+  [
     'a resignation that never ends',
     'settles',
     (held) => ((held as Leadership).resign = () => new Promise(() => undefined)),

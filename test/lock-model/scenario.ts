@@ -1,7 +1,7 @@
 import { type Held } from '@conclave/client';
 import { Application } from './application.js';
 import { callElection, electionNames, type LastingCandidate } from './election-calls.js';
-import { callLock } from './lock-calls.js';
+import { callLock, callUnusedLock } from './lock-calls.js';
 import { World } from './world.js';
 
 const actions = 30;
@@ -35,6 +35,7 @@ class Scenario {
         'lock',
         'lock',
         'lock',
+        'unused lock',
         'election',
         'election',
         'eligibility',
@@ -42,6 +43,7 @@ class Scenario {
         'close',
       ] as const);
       if (action === 'lock') void callLock(this.application());
+      else if (action === 'unused lock') void callUnusedLock(this.application());
       else if (action === 'election') void callElection(this.application(), this.lasting);
       else if (action === 'eligibility') this.changeEligibility();
       else if (action === 'fault') await this.injectFault();

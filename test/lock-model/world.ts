@@ -2,6 +2,7 @@ import { type Held, isConclaveError } from '@conclave/client';
 import { type FakeConclave, fakeConclave } from '@conclave/client/testing';
 import { type Draw, Fate } from '../simulator/world/fate.js';
 import { type Access, conflictsOf, Hold, sharesName } from './holds.js';
+import { addLink } from './link.js';
 
 export type Rule =
   | 'promised time'
@@ -10,7 +11,9 @@ export type Rule =
   | 'settles'
   | 'expected error'
   | 'prompt result'
-  | 'own resignation'
+  | 'own call'
+  | 'free lock'
+  | 'too large'
   | 'completes at close'
   | 'eligibility'
   | 'has a leader'
@@ -39,6 +42,9 @@ export class World {
   isCalm = false;
   /** The sum of all stalls, which delay every timer. */
   stalledMs = 0;
+  /** The number of faults so far. */
+  faults = 0;
+  private readonly isSlow: boolean;
   private recoveredAt = 0;
   private titles = 0;
 
@@ -48,6 +54,13 @@ export class World {
     private readonly plant?: (held: Held) => void,
   ) {
     this.draw = new Fate(seed).draw('lock model');
+    this.isSlow = this.draw.chance(0.3);
+    addLink(this, this.conclave.client().store);
+  }
+
+  /** The delay of each response to a grant or a transaction. */
+  get latencyMs(): number {
+    return this.isSlow && !this.isCalm ? 200 : 0;
   }
 
   get now(): number {
@@ -149,6 +162,7 @@ export class World {
 
   private disturb(event: string, durationMs: number): void {
     this.note(event);
+    this.faults += 1;
     for (const hold of this.holds) hold.mayEndAt(this.now + this.leaseLeftMs(hold.ttlMs));
     this.recoveredAt = Math.max(this.recoveredAt, this.now + durationMs + recoveryMs);
   }
