@@ -4,7 +4,7 @@ import { type Namespace, type RunFixture } from './run-fixture.js';
 
 /**
  * A Nest application for `node -e`, which the test controls through stdin. The first line starts it. It prints each
- * line with the live variable. For the namespace `validated`, it has a config class that rejects the mode `invalid`.
+ * line with the live variable. For a namespace `validated…`, it has a config class that rejects the mode `invalid`.
  */
 const source = `
   import { createInterface } from 'node:readline';
@@ -19,7 +19,7 @@ const source = `
   const parse = (mode) => { if (mode === 'invalid') throw new Error('is invalid'); return mode; };
   ConfigKey('APP_MODE', { parse })(Settings.prototype, 'mode');
   ConfigClass({ namespace: process.argv[1] })(Settings);
-  const classes = process.argv[1] === 'validated' ? [ConclaveModule.forFeature([Settings])] : [];
+  const classes = process.argv[1].startsWith('validated') ? [ConclaveModule.forFeature([Settings])] : [];
   Module({ imports: [ConfigModule.forRoot({ ignoreEnvFile: true }), conclave, ...classes] })(AppModule);
 
   console.log('launched', process.env.APP_MODE);
@@ -35,15 +35,35 @@ const source = `
 export async function runApplication(
   fixture: RunFixture,
   test: TestContext,
-  { name }: Namespace,
+  namespace: Namespace,
   ...flags: string[]
 ): Promise<LockProcess> {
+  const run = launchApplication(
+    fixture,
+    test,
+    namespace,
+    '--restart',
+    '--stagger=0',
+    '--settle=50ms',
+    ...flags,
+  );
+  await run.prints(/^started /m);
+  return run;
+}
+
+/** Starts the application under `conclave run --pass-credentials`. */
+export function launchApplication(
+  fixture: RunFixture,
+  test: TestContext,
+  { name }: Namespace,
+  ...flags: string[]
+): LockProcess {
   const query = `app=shop&env=dev&namespaces=shop/${name.namespace}&vars=APP_MODE,APP_BANNER`;
   const environment = {
     CONCLAVE_URL: `conclave://${fixture.member.address}?${query}`,
     CONCLAVE_ENDPOINTS: '',
   };
-  const all = ['--pass-credentials', '--restart', '--stagger=0', '--settle=50ms', ...flags];
+  const all = ['--pass-credentials', ...flags];
   const run = fixture.run(
     test,
     all,
@@ -53,6 +73,5 @@ export async function runApplication(
     },
   );
   run.child.stdin.write('started\n');
-  await run.prints(/^started /m);
   return run;
 }

@@ -4,7 +4,7 @@ import { spawnSync } from 'node:child_process';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { freePorts, hasProgram } from '../../members/member-process.js';
 import { Relay } from '../../members/relay.js';
-import { runApplication } from './joined-application.js';
+import { launchApplication, runApplication } from './joined-application.js';
 import { isRunning, type LockProcess, printPids } from './lock-process.js';
 import { interval, restarting, RunFixture, service } from './run-fixture.js';
 
@@ -310,6 +310,24 @@ describe.concurrent('ConclaveModule under conclave run', () => {
     await run.prints(/launched invalid.*launched one/s);
     run.child.stdin.write('returned\n');
     await run.prints('returned first');
+    await namespace.reports({ rejected: 1 });
+  });
+
+  it('starts with the last good variables after a config class has failed a start', async (test) => {
+    const namespace = await fixture.namespace('validated-start', 'APP_MODE: one\nAPP_BANNER: first');
+    const launch = () => launchApplication(fixture, test, namespace, '--settle=50ms');
+    const first = launch();
+    await namespace.reports({ applied: 1 });
+    await first.prints('started first');
+    first.child.stdin.end();
+    await first.status;
+
+    await namespace.release('APP_MODE: invalid\nAPP_BANNER: second');
+    const failed = launch();
+    test.expect(await failed.status).toBe(1);
+    test.expect(failed.stdout).not.toMatch(/^started /m);
+    const next = launch();
+    await next.prints(/launched one.*started first/s);
     await namespace.reports({ rejected: 1 });
   });
 

@@ -17,6 +17,7 @@ import { type ConfigFiles } from './config-files.js';
 import { type Diagnostics } from './diagnostics.js';
 import { Installation } from './installation.js';
 import { ReleaseFollower } from './release-follower.js';
+import { type RejectedReleases } from './rejected-releases.js';
 import { isSame, render, type Rendering } from './rendering.js';
 import { RestartGate } from './restart-gate.js';
 import { RestartRecord } from './restart-record.js';
@@ -35,6 +36,8 @@ export interface InstanceParts {
   readonly checks: Pick<Checks, 'validate' | 'health'>;
   /** Receives the reports of SDKs in the command. */
   readonly channel: (CountingProcesses & Pick<InstanceChannel, 'announce' | 'liveVariables'>) | undefined;
+  /** Undefined if no module can join the instance. */
+  readonly rejections?: RejectedReleases | undefined;
   readonly diagnostics: Pick<Diagnostics, 'log' | 'remember'>;
   readonly host: RunHost;
 }
@@ -53,6 +56,8 @@ export class CommandInstance {
   private readonly internals: ConfigInternals;
   private first: Rendering | undefined;
   private accepted: Documents = new Map();
+  /** True while the newest release is rejected only because the application has rejected it before. */
+  private isAvoiding = false;
 
   constructor(
     private readonly client: ConclaveClient,
@@ -109,6 +114,9 @@ export class CommandInstance {
           : diagnostics.remember(await this.propose(documents, signal)),
       { timeout: validatorTimeoutMs, countsAsCheck: plan.checks.length > 0 },
     );
+    this.parts.rejections?.onWithdrawal(() => {
+      if (this.isAvoiding) this.internals.retryRejected();
+    });
     for (const namespace of plan.namespaces) config.document$(namespace).subscribe();
     let removeHealthCheck = this.addHealthCheck();
     config.snapshot$().subscribe((documents) => {
@@ -125,17 +133,34 @@ export class CommandInstance {
   /** A module in the command waits for the result of the checks, which is known before any restart. */
   private async propose(documents: Documents, signal: AbortSignal): Promise<readonly string[]> {
     const views = [...documents.values()].map(identityOf);
+    const { channel, checks, rejections } = this.parts;
     const checked = (hasPassed: boolean): void => {
       if (signal.aborted) return;
-      this.parts.channel?.announce(hasPassed ? { passed: views, rejected: [] } : { rejected: views });
-      if (hasPassed) this.internals.cacheCandidate();
+      channel?.announce(hasPassed ? { passed: views, rejected: [] } : { rejected: views });
+      if (hasPassed && !this.isAvoiding) this.internals.cacheCandidate();
     };
     try {
+      this.isAvoiding =
+        rejections !== undefined && (await rejections.includesAny(views)) && this.hasOtherLastRun(documents);
+      if (this.isAvoiding) {
+        // The module still gets the release, because a corrected build withdraws the rejection.
+        const violations = await checks.validate(this.render(documents), this.installation.current, signal);
+        checked(violations.length === 0);
+        return [...violations, 'the application rejected this release in an earlier run'];
+      }
       return await this.follower.propose(this.render(documents), signal, checked);
     } catch (error) {
       checked(false);
       return [(error as Error).message];
     }
+  }
+
+  /** Without an earlier release that has run, a rejected one is the only chance to start. */
+  private hasOtherLastRun(documents: Documents): boolean {
+    const { plan } = this.parts;
+    const ran = plan.namespaces.flatMap((name) => this.internals.lastRun(name) ?? []).map(identityOf);
+    const differs = [...documents.values()].some((view) => !ran.includes(identityOf(view)));
+    return plan.exportsVariables && ran.length === plan.namespaces.length && differs;
   }
 
   /** A module in the command takes its startup values from these releases, and uses them if the store is unreachable. */
@@ -145,13 +170,7 @@ export class CommandInstance {
     // A file follows later releases, so only variables belong to a launch.
     if (plan.variables === undefined || !plan.exportsVariables) return;
     const documents = plan.namespaces.map((name, at) => [name, startupDocuments(views[at])] as const);
-    const earlier = plan.namespaces.map(
-      (name) => this.viewOf(this.accepted, name) ?? this.internals.lastRun(name),
-    );
-    const isEarlier = (view: DocumentView | undefined, at: number): boolean =>
-      view !== undefined && views[at] !== undefined && identityOf(view) !== identityOf(views[at]);
-    const canReturn = plan.restarts && !earlier.includes(undefined) && earlier.some(isEarlier);
-    channel?.announce({ startup: Object.fromEntries(documents), canReturn });
+    channel?.announce({ startup: Object.fromEntries(documents), canReturn: true });
   }
 
   /** A module that cannot read the releases of its launch must not take the failed release for its startup values. */

@@ -1,5 +1,11 @@
-import { type ClientOptions, type ClientWarning, type ConclaveClient } from '@conclave/client';
 import {
+  type CacheStore,
+  type ClientOptions,
+  type ClientWarning,
+  type ConclaveClient,
+} from '@conclave/client';
+import {
+  CacheNote,
   type Ending,
   endingOf,
   InstanceChannel,
@@ -30,6 +36,7 @@ import { CommandInstance } from './command-instance.js';
 import { ConfigFiles } from './config-files.js';
 import { Diagnostics } from './diagnostics.js';
 import { type Installation } from './installation.js';
+import { RejectedReleases } from './rejected-releases.js';
 import { runCache } from './run-cache.js';
 import { type RunFlags } from './run-flags.js';
 import { systemHost } from './run-host.js';
@@ -51,6 +58,7 @@ export class ConfiguredRun {
   private ending: Ending | undefined;
   /** Receives the reports of SDKs in the command. */
   private channel: InstanceChannel | undefined;
+  private rejections: RejectedReleases | undefined;
   private instance: CommandInstance | undefined;
 
   /** @throws UsageError */
@@ -73,7 +81,7 @@ export class ConfiguredRun {
     const cache = runCache(cacheDir, onWarning);
     const identity = this.identity();
     const { app, env } = identity;
-    if (this.flags.passCredentials === true && this.url !== undefined) this.openChannel();
+    if (this.flags.passCredentials === true && this.url !== undefined) this.openChannel(cache);
     const { environment } = this.terminal;
     const appKey = this.url && appKeyFor(this.url, { app, env });
     const key = appKey === undefined ? {} : { appKey };
@@ -124,7 +132,13 @@ export class ConfiguredRun {
     return { app, env, instanceId, labels, build: `run-${setup.digest('hex').slice(0, 8)}` };
   }
 
-  private openChannel(): void {
+  private openChannel(store: CacheStore): void {
+    const { command, env, app } = this.plan;
+    const id = ['rejected', basename(command[0]), env, app];
+    const rejections = (this.rejections = new RejectedReleases(
+      new CacheNote({ store, clock: { wall: Date.now } }, id),
+    ));
+    const rejected = (identities: readonly string[]): void => rejections.replace(identities);
     const failed = ({ message }: Error): void =>
       this.log(
         `warning: an SDK in the command will be a second instance (${message}); set TMPDIR to a writable folder`,
@@ -136,7 +150,13 @@ export class ConfiguredRun {
       );
     const isRestarting = (): boolean => this.instance?.installation.isChanging === true;
     try {
-      const channel = (this.channel = new InstanceChannel({ rejoinMs, isRestarting, failed, dropped }));
+      const channel = (this.channel = new InstanceChannel({
+        rejoinMs,
+        isRestarting,
+        failed,
+        dropped,
+        rejected,
+      }));
       // The client may fail to start, and then `run` is not called.
       process.once('exit', () => channel.close());
     } catch (error) {
@@ -171,6 +191,7 @@ export class ConfiguredRun {
       files,
       checks,
       channel,
+      rejections: this.rejections,
       diagnostics,
       host,
     });
@@ -195,6 +216,7 @@ export class ConfiguredRun {
       allowSuspending();
       if (this.ending === 'stopping') stepsOf(client)?.signal();
       await client.close({ drain: closeMs, crashed: this.ending === 'crashed' });
+      await this.rejections?.saved();
     }
   }
 

@@ -85,7 +85,7 @@ export class ReleaseFollower {
     return new Promise(() => undefined);
   }
 
-  /** At the start, this can be the cached configuration, which the SDK uses without proposing it. */
+  /** At the start, this can be the cached configuration, which has only been checked. */
   accept(rendering: Rendering | 'none'): void {
     this.accepted = rendering;
     this.reconcileSoon();

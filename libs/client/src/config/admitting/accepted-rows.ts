@@ -4,6 +4,7 @@ import { lostRows } from '../receiving/lost-rows.js';
 import { type StoredRows } from '../receiving/release-choice.js';
 import { type LoadedRelease } from '../receiving/release-content.js';
 import { type StateCache } from '../receiving/state-cache.js';
+import { type TrackedNamespace } from '../receiving/tracked-namespace.js';
 import { type RequestedNamespace } from './admission-state.js';
 import { type ConfigReader } from './config-reader.js';
 import { convert } from './evaluation.js';
@@ -20,19 +21,22 @@ export class AcceptedRows {
   private readonly received = new WeakMap<LoadedRelease, StoredRows>();
 
   constructor(
-    private readonly reader: Pick<ConfigReader, 'all' | 'asked' | 'find' | 'partsWith'>,
+    private readonly reader: Pick<ConfigReader, 'all' | 'asked' | 'find' | 'partsWith' | 'isEarly'>,
     private readonly validators: Validators,
   ) {}
 
   update(cache: StateCache): void {
     const { all, asked } = this.reader;
+    if (this.reader.isEarly && all.some((tracked) => this.isPartial(tracked, cache))) return;
     // No validator sees the releases that a pinned document replaces.
     const waiting = asked.filter(
-      (one) => one.isRejected || one.isValidating || (one.failedStart ?? one.decided?.pinned) !== undefined,
+      (one) => one.isRejected || one.isValidating || one.hasFailedStart || one.decided?.pinned !== undefined,
     );
     const withheld = this.withheld(waiting);
     const needed = new Set(asked.flatMap((one) => (withheld.has(one.name) ? [] : one.watch.bases)));
+    const pinnedBases = new Set(asked.flatMap(({ decided }) => [...(decided?.pinnedBases.keys() ?? [])]));
     for (const { name, live, liveRows } of all) {
+      if (pinnedBases.has(name) && (this.rows.has(name) || cache.revisionOf(name) > 0n)) continue;
       if (live?.release !== undefined && liveRows !== undefined) this.received.set(live.release, liveRows);
       if (withheld.has(name)) this.keepRunning(name, waiting);
       // Without any copy of a base, the cache would start its other dependents without its values.
@@ -41,6 +45,18 @@ export class AcceptedRows {
       const kept = live?.isKept === true ? (this.rows.get(name) ?? cache.rowsOf(name)) : undefined;
       if (kept !== undefined) this.rows.set(name, lostRows(kept));
     }
+  }
+
+  /**
+   * True if the newest release also has a namespace that this client does not read, and the cache has earlier releases
+   * of both. The application may still reject that other part, and then needs them.
+   */
+  private isPartial({ name, live }: TrackedNamespace, cache: StateCache): boolean {
+    const { head, modRevision = 0n } = live?.release ?? {};
+    const hasEarlier = (each: string): boolean =>
+      cache.revisionOf(each) > 0n && cache.revisionOf(each) < modRevision;
+    const unread = (head?.group ?? []).map(formatRef).filter((each) => this.reader.find(each) === undefined);
+    return hasEarlier(name) && unread.some(hasEarlier);
   }
 
   /**
@@ -70,7 +86,7 @@ export class AcceptedRows {
     const startsAll = (copy: LoadedRelease): boolean =>
       readers.every((one) => this.canStart(one, (base) => (base === name ? copy : runningIn(one, base))));
     const release = copies.find(startsAll) ?? copies.at(-1);
-    const hasFailed = readers.some(({ failedStart }) => failedStart !== undefined);
+    const hasFailed = readers.some(({ hasFailedStart }) => hasFailedStart);
     if (!hasFailed && (release === undefined || release.isTrial)) return;
     const rows = hasFailed || release === undefined ? undefined : this.received.get(release);
     if (rows === undefined) this.rows.delete(name);
@@ -79,9 +95,9 @@ export class AcceptedRows {
 
   /** Whether the running release of a namespace is valid on these bases. */
   private canStart(namespace: RequestedNamespace, findBase: FindRelease): boolean {
-    const { name, running, failedStart } = namespace;
+    const { name, running, hasFailedStart } = namespace;
     const { release, below = [] } = inputsOf(running) ?? {};
-    if (release === undefined || failedStart !== undefined) return false;
+    if (release === undefined || hasFailedStart) return false;
     const parts = this.reader.partsWith(name, (other) => (other === name ? release : findBase(other)));
     const isRunning = parts.below.every((base, at) => base.release === below[at]?.release);
     // Validators are asynchronous and compare namespaces, so only a combination that they have seen is known to pass.

@@ -19,6 +19,12 @@ export interface ClassRejection {
   readonly reason: string;
 }
 
+interface FailedClass extends ClassRejection {
+  readonly definition: object;
+  /** True if the application already serves with this namespace. The failure then changes nothing for its readers. */
+  readonly isLate: boolean;
+}
+
 /** The inputs of a namespace, with either their view or the reason why they get none. */
 export interface Update {
   readonly namespace: RequestedNamespace;
@@ -45,7 +51,7 @@ export class AdmissionState {
   view: DocumentView | undefined;
   classRejections: readonly ClassRejection[] = [];
   /** Set when a config class rejects `view` and has nothing to fall back to. */
-  failedStart: (ClassRejection & { readonly definition: object }) | undefined;
+  failedStart: FailedClass | undefined;
   /** True when a config class has requested the namespace before any reader had a view of it. */
   isGuardedByClass = false;
   /** The view of all validated readers. */
@@ -88,6 +94,11 @@ export class AdmissionState {
     return failedStart !== undefined && isUnused ? reasonsOf([failedStart]) : undefined;
   }
 
+  /** True when a class has rejected `view` before the application could serve with it. */
+  get hasFailedStart(): boolean {
+    return this.failedStart?.isLate === false;
+  }
+
   /** The oldest view that is in use. */
   get running(): DocumentView | undefined {
     // A view has the revision of its newest document, which can be a base that both views share.
@@ -104,9 +115,15 @@ export class AdmissionState {
     return inputsOf(this.view)?.source;
   }
 
+  get hasStoreDecision(): boolean {
+    return this.decided?.source === 'server' || this.storeRejection !== undefined;
+  }
+
   status(unknown: ConfigFreshness): NamespaceStatus {
     const { view, rejection, source, watch } = this;
-    const isWatched = source === 'server' || source === 'default';
+    // Only an outage ages the values: a fallback for a rejected release is as fresh as the watch.
+    const isWatched =
+      source === 'server' || source === 'default' || (source === 'cache' && this.hasStoreDecision);
     const freshness = (isWatched ? watch.freshness : undefined) ?? view?.freshness ?? unknown;
     const { startRejection } = this;
     if (rejection === undefined && startRejection !== undefined && view?.exists === true)

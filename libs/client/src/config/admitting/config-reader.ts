@@ -1,6 +1,6 @@
 import { filter, firstValueFrom, type Observable, Subject, type Subscription } from 'rxjs';
 import { abortable, pauseWithoutStalls } from '../../base/cancellation.js';
-import { ClosedError, UnavailableError } from '../../base/errors.js';
+import { ClosedError, ConfigInvalidError, UnavailableError } from '../../base/errors.js';
 import { type GivenAddresses } from '../../base/host.js';
 import { Stop } from '../../base/stop.js';
 import { type BatchCause } from '../../watch/revision-batch.js';
@@ -12,6 +12,7 @@ import { LayerSources } from '../receiving/layer-sources.js';
 import { LocalFiles } from '../receiving/local-files.js';
 import { AcceptedRows } from './accepted-rows.js';
 import { type RequestedNamespace } from './admission-state.js';
+import { Fallbacks } from './fallbacks.js';
 import { type AdmissionContext, ReleaseAdmission, type ViewChange } from './release-admission.js';
 import { type StoredRows } from '../receiving/release-choice.js';
 import { type LoadedRelease } from '../receiving/release-content.js';
@@ -73,6 +74,7 @@ export class ConfigReader {
   private preparing: Promise<void> | undefined;
   private readonly addresses: Subscription | undefined;
   private isPrepared = false;
+  private hasStarted = false;
   /** True from an interruption of a watch until the releases that it has missed are applied or rejected. */
   isBehind = false;
   private readonly unknown: ConfigFreshness;
@@ -87,18 +89,6 @@ export class ConfigReader {
     const { clock, endpoints } = context;
     const { app, env, cache, traits, warn, wiring } = settings;
     const id = ['config', env, app];
-    this.admission = new ReleaseAdmission({
-      ...application,
-      settings,
-      find: (name) => this.find(name),
-      startupView: (name) => (settings.mode === 'require-live' ? undefined : this.startupView(name)),
-      fallback: (name) => this.cachedInstead(name),
-      committed: (change) => {
-        this.candidate = undefined;
-        if (change.views.size + change.accepted.size > 0) this.changes.next(change);
-        this.updated();
-      },
-    });
     this.accepted = new AcceptedRows(this, application.validators);
     const collect = (): ReadonlyMap<string, StoredRows> => this.candidate ?? new Map(this.accepted.rows);
     const state =
@@ -146,6 +136,14 @@ export class ConfigReader {
       this.failedStart,
       clock.wall(),
     );
+    const { layers, lastRun } = this;
+    this.admission = new ReleaseAdmission({
+      ...application,
+      settings,
+      find: (name) => this.find(name),
+      fallbacks: new Fallbacks({ ...application, settings, layers, lastRun, asked: () => this.asked }),
+      committed: (change) => this.onCommitted(change),
+    });
     // The cache must list the newest addresses before the next outage.
     this.addresses = endpoints?.subscribe(() => this.updated());
   }
@@ -173,6 +171,29 @@ export class ConfigReader {
     await abortable(firstValueFrom(settled$), this.stopping.signal);
   }
 
+  /** @throws ConfigInvalidError (rejects) if the override file is invalid, and no valid one has been read before. */
+  async checkOverrideFile(): Promise<void> {
+    await this.preparing;
+    const { startProblem } = this.files;
+    if (startProblem !== undefined) throw new ConfigInvalidError(this.settings.app, 0n, [startProblem]);
+  }
+
+  /** Those of these fallbacks that the validators accept. @throws ClosedError (rejects). */
+  async validFallbacks(
+    namespace: RequestedNamespace,
+    candidates: readonly DocumentView[],
+  ): Promise<readonly DocumentView[]> {
+    const valid = await this.admission.validFallbacks(namespace, candidates, this.stopping.signal);
+    this.stopping.signal.throwIfAborted();
+    return valid;
+  }
+
+  /** True while the application may still load config classes that this client does not know. */
+  get isEarly(): boolean {
+    const { preloaded, wiring } = this.settings;
+    return !this.hasStarted && (preloaded !== undefined || wiring.isLoader === true);
+  }
+
   /** Waits for the time limit of the start again, if the store has still not delivered the namespace. */
   async awaitStoreAgain({ watch }: RequestedNamespace): Promise<void> {
     if (watch.live !== undefined) return;
@@ -187,6 +208,7 @@ export class ConfigReader {
 
   isSettled({ view, isValidating, watch }: RequestedNamespace): boolean {
     if (!this.isPrepared || (isValidating && view === undefined)) return false;
+    if (this.files.startProblem !== undefined) return true;
     if (view !== undefined || watch.live !== undefined || watch.isOverdue) return true;
     return watch.failure !== undefined && this.settings.mode === 'require-live';
   }
@@ -207,7 +229,9 @@ export class ConfigReader {
   statuses(): ReadonlyMap<string, NamespaceStatus> {
     const all = this.asked.map((one) => {
       const documents = documentsOf(inputsOf(one.accepted));
-      const [error] = documents.flatMap(({ name }) => this.find(name)?.keptNotice ?? []);
+      const [error = this.files.startProblem] = documents.flatMap(
+        ({ name }) => this.find(name)?.keptNotice ?? [],
+      );
       const status = { ...(error !== undefined && { error }), ...one.status(this.unknown) };
       return [shownName(this.settings, one.name), status] as const;
     });
@@ -226,7 +250,11 @@ export class ConfigReader {
   partsWith(name: string, find: (name: string) => LoadedRelease | undefined): DocumentLayers {
     const release = find(name);
     const below = this.layers.below(release, find);
-    return this.layers.parts(name, 'server', { kind: 'live' }, { release, below });
+    return {
+      ...this.layers.parts(name, 'server', { kind: 'live' }, { release }),
+      below,
+      pinnedBases: new Map(),
+    };
   }
 
   /** The document that the variables of this process came from. */
@@ -239,11 +267,6 @@ export class ConfigReader {
     return viewOf(this.layers.lastRunParts(name));
   }
 
-  /** The cached document, for a start whose newest release is rejected. */
-  cachedView(name: string): DocumentView | undefined {
-    return viewOf(this.layers.cachedParts(name));
-  }
-
   /** Never rejects. @param differs whether the resource that has failed would get other values from a view. */
   async noteFailedStart(name: string, differs: (view: DocumentView) => boolean): Promise<void> {
     const choices = this.asked.flatMap(({ name: each, source, decided: current }) => {
@@ -254,11 +277,14 @@ export class ConfigReader {
     if (view !== undefined && differs(view)) await this.failedStart?.record(choices);
   }
 
-  /** After a start with the last run, the current release arrives as it would in any running instance. */
+  /** Call it when the application is up. After a start with the last run, the current release arrives as it would in any running instance. */
   endFallback(): void {
     const isActive = this.failedStart?.isActive === true;
     this.failedStart?.end();
     if (isActive) this.refresh('change');
+    const wasEarly = this.isEarly;
+    this.hasStarted = true;
+    if (wasEarly) this.updated();
   }
 
   /** Caches the releases that are being validated, because a start without the store may need their values. */
@@ -313,6 +339,16 @@ export class ConfigReader {
       this.settings.warn({ code: 'cache-unusable', message });
   }
 
+  private onCommitted(change: ViewChange): void {
+    this.candidate = undefined;
+    const isLastRun = ([name, view]: readonly [string, DocumentView]): boolean =>
+      view.exists && inputsOf(view)?.release === this.layers.lastRunParts(name)?.release;
+    const cached = [...change.accepted].filter(([, view]) => inputsOf(view)?.source === 'cache');
+    if (this.failedStart?.isActive !== true && cached.some(isLastRun)) this.lastRun?.useLastRun();
+    if (change.views.size + change.accepted.size > 0) this.changes.next(change);
+    this.updated();
+  }
+
   private onShown(states: readonly NamespaceState[]): void {
     const cause = states.map((state) => state.cause).find((other) => other !== 'change') ?? 'change';
     this.propose(cause, this.affectedBy(states.map(({ name }) => name)));
@@ -340,6 +376,7 @@ export class ConfigReader {
   /** Proposes the newest inputs of these namespaces together. False while nothing may be shown. */
   private propose(cause: BatchCause, among: readonly RequestedNamespace[], isRetry = false): boolean {
     if (!this.isPrepared || this.stopping.signal.aborted) return false;
+    if (this.files.startProblem !== undefined) return true;
     const inputs = among.map(({ watch, source }) => this.layers.partsOf(watch, source));
     for (const { watch } of among) for (const base of watch.bases) this.warnIfUnreadable(base);
     this.admission.propose(
@@ -361,15 +398,6 @@ export class ConfigReader {
       .map(({ accepted }) => inputsOf(accepted))
       .filter((inputs) => inputs?.source === 'cache');
     return cached.flatMap(documentsOf).find((document) => document.name === name)?.release;
-  }
-
-  private cachedInstead(name: string): DocumentView | undefined {
-    // The newest cached release can be a candidate that has never run.
-    if (this.settings.wiring.hasRun !== undefined) this.lastRun?.useLastRun();
-    if (this.settings.mode === 'require-live') return undefined;
-    const { watch, received } = this.requested(name)!;
-    const isUnavailable = received?.parts.unavailableReason !== undefined;
-    return this.cachedView(name) ?? (isUnavailable ? viewOf(this.layers.defaultParts(watch)) : undefined);
   }
 
   /** The status shows only requested namespaces, so it would go unnoticed that the process keeps the values of a base. */

@@ -7,8 +7,8 @@ import {
   type RequestedNamespace,
   type Update,
 } from './admission-state.js';
-
-type StartupView = (name: string) => DocumentView | undefined;
+import { type FallbackSource } from './fallbacks.js';
+import { identityOf } from './wrapper-check.js';
 
 export interface Converted {
   readonly view: DocumentView;
@@ -22,8 +22,24 @@ export interface Decision extends Update {
   readonly values?: ReadonlyMap<RegisteredClass, Converted> | undefined;
 }
 
-/** A function, because only validators need the list. */
-type Views = () => readonly DocumentView[];
+/** What the validators must check. */
+export interface Candidate {
+  /** A function, because only validators need the list. */
+  readonly views: () => readonly DocumentView[];
+  /** `cached`: the first views of a start without the store. `fallback`: they replace rejected ones. */
+  readonly kind: 'release' | 'cached' | 'fallback';
+}
+
+export type ViewsByNamespace = ReadonlyMap<RequestedNamespace, DocumentView>;
+
+export interface EvaluationContext {
+  readonly requested: readonly RequestedNamespace[];
+  readonly fallbacks: readonly FallbackSource[];
+  /** The views of the namespaces that must fall back too, if this update gets this fallback. */
+  readonly returningWith: (update: Update, fallback: DocumentView) => ViewsByNamespace;
+}
+
+type Steps = Generator<Candidate, readonly Decision[], readonly string[]>;
 
 type Kept = Pick<Decision, 'accepted' | 'values'>;
 
@@ -31,20 +47,79 @@ type Kept = Pick<Decision, 'accepted' | 'values'>;
  * Evaluates updates against all validators and config classes, and changes nothing. It yields the views that the
  * validators must check, and continues with their violations.
  */
-export function* evaluate(
-  updates: readonly Update[],
+export function* evaluate(updates: readonly Update[], context: EvaluationContext): Steps {
+  return yield* withFallbacks(yield* evaluateUpdates(updates, context), context);
+}
+
+/** The views that the process would run, with these replacements. */
+export function viewsAmong(
   requested: readonly RequestedNamespace[],
-  startupView: StartupView,
-): Generator<Views, readonly Decision[], readonly string[]> {
-  const viewsWith =
-    (among: readonly Decision[], key: 'view' | 'accepted'): Views =>
-    () =>
-      requested.flatMap(
-        (each) => among.find(({ namespace }) => namespace === each)?.[key] ?? each.accepted ?? [],
-      );
+  replacements: ViewsByNamespace,
+): readonly DocumentView[] {
+  return requested.flatMap((each) => replacements.get(each) ?? each.accepted ?? []);
+}
+
+/** A process that has just started has no last good release in memory, so each fallback is a candidate in turn. */
+function* withFallbacks(decisions: readonly Decision[], context: EvaluationContext): Steps {
+  const lacking = decisions.filter(
+    ({ namespace, accepted }) => (accepted ?? namespace.accepted) === undefined,
+  );
+  const tried = new Set<string>();
+  let problems: readonly string[] = [];
+  for (const source of context.fallbacks) {
+    const found = viewsOf(lacking, ({ namespace }) => source(namespace));
+    const identity = [...found.values()].map(identityOf).join();
+    if (found.size === 0 || tried.has(identity)) continue;
+    tried.add(identity);
+    const chosen = decisions.map((one) => ({ ...one, accepted: found.get(one.namespace) ?? one.accepted }));
+    const views = (): readonly DocumentView[] => {
+      const returning = lacking.flatMap((one) => {
+        const fallback = found.get(one.namespace);
+        return fallback === undefined ? [] : [...context.returningWith(one, fallback)];
+      });
+      const accepted = viewsOf(chosen, (one) => one.accepted);
+      return viewsAmong(context.requested, new Map([...returning, ...accepted]));
+    };
+    problems = yield { views, kind: 'fallback' };
+    if (problems.length === 0) return chosen;
+  }
+  if (problems.length === 0) return decisions;
+  const remedy = 'the cache has no valid release either, so roll back or release valid values';
+  return decisions.map((one) => {
+    const { rejectionReason: reason = '' } = one;
+    const reasons = [reason, ...problems.filter((problem) => !reason.includes(problem)), remedy];
+    return lacking.includes(one) ? { ...one, rejectionReason: reasons.join('; ') } : one;
+  });
+}
+
+function viewsOf(
+  decisions: readonly Decision[],
+  viewFor: (decision: Decision) => DocumentView | undefined,
+): ViewsByNamespace {
+  return new Map(
+    decisions.flatMap((one) => {
+      const view = viewFor(one);
+      return view === undefined ? [] : [[one.namespace, view] as const];
+    }),
+  );
+}
+
+function* evaluateUpdates(updates: readonly Update[], { requested, fallbacks }: EvaluationContext): Steps {
+  const isCached = updates.every(
+    ({ namespace, parts }) => namespace.accepted === undefined && parts.source === 'cache',
+  );
+  const viewsWith = (among: readonly Decision[], key: 'view' | 'accepted'): Candidate => {
+    // Validators compare namespaces, so one whose first view is rejected appears with its likely fallback.
+    const viewFor = (one: Decision): DocumentView | undefined =>
+      one[key] ?? one.namespace.accepted ?? fallbacks.at(0)?.(one.namespace);
+    return {
+      views: () => viewsAmong(requested, viewsOf(among, viewFor)),
+      kind: isCached ? 'cached' : 'release',
+    };
+  };
   const violations = updates.some(({ view }) => view !== undefined) ? yield viewsWith(updates, 'view') : [];
   const validated = violations.length === 0 ? updates : updates.map((one) => rejected(one, violations));
-  const decisions = decide(validated, startupView);
+  const decisions = decide(validated);
   if (decisions.every(({ accepted }) => accepted === undefined)) return decisions;
   if (decisions.every(({ accepted }, at) => accepted === validated[at]?.view)) return decisions;
   // Validators compare namespaces, and have not seen the combination that would run.
@@ -92,14 +167,14 @@ function rejected({ namespace, parts, rejectionReason }: Update, violations: rea
   return { namespace, parts, rejectionReason: rejectionReason ?? violations.join('; ') };
 }
 
-function decide(updates: readonly Update[], startupView: StartupView): readonly Decision[] {
+function decide(updates: readonly Update[]): readonly Decision[] {
   return updates.map((update) => {
     const { namespace, parts, view } = update;
     const result = view && convert(namespace, () => view);
     if (result?.values !== undefined)
       return { namespace, parts, view, classRejections: [], accepted: view, values: result.values };
     // Without an accepted view there are no classes yet.
-    if (namespace.accepted === undefined) return { ...update, accepted: startupView(namespace.name) };
+    if (namespace.accepted === undefined) return update;
     // If only the override file is rejected, the kept releases would be the same candidate again.
     const hasOtherRelease = !updates.every(hasKeptRelease);
     const isEdited = isOverrideEdited(parts, inputsOf(namespace.accepted));

@@ -15,15 +15,20 @@ import {
   reasonsOf,
   type RegisteredClass,
   type RequestedNamespace,
+  type Update,
 } from './admission-state.js';
 import {
+  type Candidate,
   type Converted,
   convert,
   type Decision,
   evaluate,
   isOnKeptRelease,
   isOverrideEdited,
+  viewsAmong,
+  type ViewsByNamespace,
 } from './evaluation.js';
+import { type Fallbacks } from './fallbacks.js';
 import { type Validators } from './validators.js';
 import {
   appliedParts,
@@ -32,6 +37,7 @@ import {
   wholeReleases,
   type WholeReleaseContext,
 } from './whole-release.js';
+import { identityOf } from './wrapper-check.js';
 
 /** Everything that changes at one moment. Namespaces are named `app/namespace`. */
 export interface ViewChange {
@@ -44,13 +50,12 @@ export interface ViewChange {
   readonly cause: BatchCause;
 }
 
-export interface AdmissionContext extends WholeReleaseContext {
+export interface AdmissionContext extends Pick<WholeReleaseContext, 'find'> {
   readonly settings: ConfigSettings;
   readonly validators: Validators;
   /** False while the application is starting, so that its readers may still return to the cache. */
   readonly isServing: () => boolean;
-  /** Precedes the fallback, if it is valid. */
-  readonly startupView: (name: string) => DocumentView | undefined;
+  readonly fallbacks: Fallbacks;
   readonly classesOf: (name: string) => readonly RegisteredClass[];
   /** Called after every decision. The new state is in place. */
   readonly committed: (change: ViewChange) => void;
@@ -110,7 +115,9 @@ export class ReleaseAdmission {
   /** Records the result of a class's start. @param failure the reason why it got no value. */
   noteStart(name: string, definition: { readonly name: string }, failure?: string): void {
     const state = this.states.get(name)!;
-    if (failure !== undefined) state.failedStart = { definition, name: definition.name, reason: failure };
+    const isLate = this.context.isServing() && (!state.isGuardedByClass || state.classes().length > 0);
+    if (failure !== undefined)
+      state.failedStart = { definition, name: definition.name, reason: failure, isLate };
     else if (state.failedStart?.definition === definition) state.failedStart = undefined;
   }
 
@@ -121,6 +128,30 @@ export class ReleaseAdmission {
     state.classRejections = [...state.classRejections, rejection];
   }
 
+  /** The earlier views that a config class can start with, best first. No validator has seen them. */
+  fallbacksOf(namespace: RequestedNamespace): readonly DocumentView[] {
+    const views = this.context.fallbacks.sources.flatMap((source) => source(namespace) ?? []);
+    const identities = views.map(identityOf);
+    return views.filter((view, at) => identities.indexOf(identityOf(view)) === at);
+  }
+
+  /** Those of these fallbacks that the validators accept. Never rejects. */
+  async validFallbacks(
+    namespace: RequestedNamespace,
+    candidates: readonly DocumentView[],
+    signal: AbortSignal,
+  ): Promise<readonly DocumentView[]> {
+    const valid: DocumentView[] = [];
+    for (const view of candidates) {
+      const { decided: parts } = namespace;
+      const others = parts === undefined ? [] : this.returningWith({ namespace, parts }, view);
+      const views = viewsAmong([...this.states.values()], new Map([...others, [namespace, view]]));
+      const violations = await this.validate({ views: () => views, kind: 'fallback' }, signal);
+      if (violations.length === 0) valid.push(view);
+    }
+    return valid;
+  }
+
   /**
    * Withdraws a rejected view in favor of the cached one, if all classes accept that.
    *
@@ -129,20 +160,20 @@ export class ReleaseAdmission {
   returnToCache(name: string, cached: DocumentView, isWhole: boolean): boolean {
     const rejected = this.states.get(name)!;
     const reason = rejected.rejectionReason ?? reasonsOf(rejected.classRejections);
-    const others = isWhole ? appliedParts(rejected, cached, [...this.states.values()]) : [];
-    const fallback = inputsOf(cached)?.isStartup ? this.context.startupView : this.context.fallback;
-    const decisions = [rejected, ...others].flatMap((namespace): Decision[] => {
-      const accepted = namespace === rejected ? cached : fallback(namespace.name);
-      const parts = namespace.decided;
-      if (accepted === undefined || parts === undefined) return [];
-      // The cache may have nothing older for another part of the release.
-      if (namespace !== rejected && !differs(accepted, inputsOf(namespace.accepted))) return [];
-      const { values } = convert(namespace, () => accepted, true);
-      const rejectionReason = namespace.isRejected
-        ? namespace.rejectionReason
-        : togetherWith(name, reason, parts);
-      return [{ namespace, parts, rejectionReason, accepted, values }];
-    });
+    const { decided } = rejected;
+    const others =
+      isWhole && decided ? this.returningWith({ namespace: rejected, parts: decided }, cached) : [];
+    const decisions = [[rejected, cached] as const, ...others].flatMap(
+      ([namespace, accepted]): Decision[] => {
+        const parts = namespace.decided;
+        if (parts === undefined) return [];
+        const { values } = convert(namespace, () => accepted, true);
+        const rejectionReason = namespace.isRejected
+          ? namespace.rejectionReason
+          : togetherWith(name, reason, parts);
+        return [{ namespace, parts, rejectionReason, accepted, values }];
+      },
+    );
     if (decisions.some(({ values }) => values === undefined)) return false;
     this.commit(decisions, 'change', true);
     return true;
@@ -154,20 +185,55 @@ export class ReleaseAdmission {
     this.validation = undefined;
   }
 
+  /** While the application is starting, the namespaces that have applied a part of the rejected release fall back too. */
+  private returningWith(
+    rejected: Pick<Update, 'namespace' | 'parts'>,
+    fallback: DocumentView,
+  ): ViewsByNamespace {
+    const { fallbacks, isServing } = this.context;
+    const others = isServing() ? [] : appliedParts(rejected, fallback, [...this.states.values()]);
+    return new Map(
+      others.flatMap((other) => {
+        const view = fallbacks.matching(fallback, other);
+        // The cache may have nothing older for another part of the release.
+        return view && differs(view, inputsOf(other.accepted)) ? [[other, view] as const] : [];
+      }),
+    );
+  }
+
+  private validate({ views, kind }: Candidate, signal: AbortSignal): Promise<readonly string[]> {
+    const { validators, settings } = this.context;
+    // The validator of `conclave run` starts its command with the first views, and must only check their replacement.
+    const isApplying = settings.wiring.hasRun !== undefined;
+    if (kind === 'release' || (kind === 'cached' && isApplying))
+      return validators.run(views(), { purpose: 'release', signal });
+    return validators.run(
+      views(),
+      { purpose: isApplying ? 'preflight' : 'release', signal },
+      settings.startMs,
+    );
+  }
+
   private async decide(all: readonly AdmissionState[]): Promise<void> {
-    const { validators, startupView } = this.context;
+    const { validators, settings, find } = this.context;
+    const fallbacks = settings.mode === 'require-live' ? [] : this.context.fallbacks.sources;
     const validation = (this.validation = new Stop());
     const pending = all.filter(({ isValidating }) => isValidating);
     const updates = pending.map(({ received }) => received!);
-    const steps = evaluate(wholeReleases(updates, all, this.context), all, startupView);
+    const whole = wholeReleases(updates, all, {
+      find,
+      fallback: (namespace) => fallbacks.at(0)?.(namespace),
+    });
+    const steps = evaluate(whole, {
+      requested: all,
+      fallbacks,
+      returningWith: (update, fallback) => this.returningWith(update, fallback),
+    });
     const classCount = (): number => all.reduce((sum, { classes }) => sum + classes().length, 0);
     const known = classCount();
     let step = steps.next();
     while (step.done !== true) {
-      const violations =
-        validators.count === 0
-          ? []
-          : await validators.run(step.value(), { purpose: 'release', signal: validation.signal });
+      const violations = validators.count === 0 ? [] : await this.validate(step.value, validation.signal);
       if (validation.aborted) return;
       // A class that has registered meanwhile may reject a part of a release, which then holds back the others.
       if (classCount() !== known) return this.decide(all);
@@ -178,8 +244,13 @@ export class ReleaseAdmission {
     const first: readonly RequestedNamespace[] = pending.filter(({ accepted }) => accepted === undefined);
     this.commit(step.value, this.cause, false);
     for (const state of this.context.isServing() ? [] : first) {
-      const { name, rejectionReason, accepted } = state;
-      if (rejectionReason && accepted && appliedParts(state, accepted, all).length > 0)
+      const { name, rejectionReason, accepted, decided: parts } = state;
+      if (
+        rejectionReason &&
+        accepted &&
+        parts &&
+        this.returningWith({ namespace: state, parts }, accepted).size > 0
+      )
         this.returnToCache(name, accepted, true);
     }
     if (validators.count === 0 || all.length === 1) return;
@@ -199,8 +270,7 @@ export class ReleaseAdmission {
     for (const decision of decisions) {
       const state = this.states.get(decision.namespace.name)!;
       const before = { view: state.view, accepted: state.accepted };
-      // A process that has just started has no last good document in memory, but the cache may have one.
-      state.accepted = decision.accepted ?? state.accepted ?? this.context.fallback(state.name);
+      state.accepted = decision.accepted ?? state.accepted;
       state.classRejections = decision.classRejections ?? state.classRejections;
       state.view = decision.view ?? (state.classRejections.length === 0 ? state.accepted : state.view);
       state.decided = decision.parts;

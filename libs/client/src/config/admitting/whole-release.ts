@@ -1,4 +1,3 @@
-import { formatRef } from '@conclave/config-model';
 import { type DocumentView } from '../model/document-view.js';
 import {
   changedSince,
@@ -6,6 +5,7 @@ import {
   documentsOf,
   extendedNames,
   inputsOf,
+  isPartOf,
   revisionIn,
   viewOf,
 } from '../receiving/effective-document.js';
@@ -18,7 +18,7 @@ type Document = DocumentLayers['below'][number];
 export interface WholeReleaseContext {
   readonly find: (name: string) => TrackedNamespace | undefined;
   /** The view to use when the first one is rejected. */
-  readonly fallback: (name: string) => DocumentView | undefined;
+  readonly fallback: (namespace: RequestedNamespace) => DocumentView | undefined;
 }
 
 /** A namespace whose releases after the revision `from`, up to `to`, are not applied. */
@@ -75,18 +75,18 @@ export function wholeReleases(
     const { namespace, parts } = update;
     // A first view can wait only on a fallback that has other releases.
     const isHeld =
-      held.has(namespace) && (namespace.view !== undefined || differs(fallback(namespace.name), parts));
+      held.has(namespace) && (namespace.view !== undefined || differs(fallback(namespace), parts));
     return isHeld ? { namespace, parts, rejectionReason: held.get(namespace) } : update;
   });
 }
 
 /** The requested namespaces that run a part of the releases that `rejected` has and `kept` lacks. */
 export function appliedParts(
-  rejected: RequestedNamespace,
+  { namespace: rejected, parts }: Pick<Update, 'namespace' | 'parts'>,
   kept: DocumentView,
   asked: readonly RequestedNamespace[],
 ): readonly RequestedNamespace[] {
-  const missed = changedSince(kept, rejected.decided);
+  const missed = changedSince(kept, parts);
   const isMissed = ({ name, release: { modRevision } }: Document): boolean =>
     missed.some(
       (other) => other.release.modRevision === modRevision && (other.name === name || isPartOf(other, name)),
@@ -120,10 +120,6 @@ function gapIn(gaps: readonly Gap[], changes: readonly Document[], isValid: bool
   );
 }
 
-function isPartOf({ release: { head } }: Document, name: string): boolean {
-  return head.group.length > 1 && head.group.some((ref) => formatRef(ref) === name);
-}
-
 function gapsOf(
   namespace: RequestedNamespace,
   parts: DocumentLayers | undefined,
@@ -153,6 +149,7 @@ function unreadable(
 ): Gap[] {
   if (parts?.pinned !== undefined) return [];
   return [namespace.name, ...extendedNames(parts?.release)].flatMap((name) => {
+    if (parts?.pinnedBases.has(name) === true) return [];
     const { rejected, release, revision: to = 0n } = find(name)?.live ?? {};
     return rejected
       ? { name, from: release?.modRevision ?? 0n, to, reason: rejected.message, isCause: true }

@@ -43,7 +43,9 @@ export function awaitWrapperCheck(
     );
     hasPassed = false;
     const violations = await firstValueFrom(verdict$);
-    if (!signal.aborted) hasPassed = violations.length === 0;
+    // A fallback passes, but the release that it replaces is still rejected.
+    const hasFallback = views.some((view) => inputsOf(view)?.source === 'cache');
+    if (!signal.aborted) hasPassed = violations.length === 0 && !hasFallback;
     return violations;
   };
   validators.add(
@@ -51,12 +53,6 @@ export function awaitWrapperCheck(
       purpose === 'release' ? validate([...documents.values()], signal) : [],
     { timeout: link.decisionMs, countsAsCheck: false },
   );
-}
-
-/** True if the wrapper has made variables of the newest view, and replaces them if this start fails. */
-export function wrapperCanReturn(reader: ConfigReader, { name, view }: RequestedNamespace): boolean {
-  const startup = reader.settings.wiring.link?.decisions().canReturn === true && reader.startupView(name);
-  return !!startup && view !== undefined && identityOf(startup) === identityOf(view);
 }
 
 /** Undefined while the wrapper has not decided. */

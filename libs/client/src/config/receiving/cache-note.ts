@@ -4,7 +4,7 @@ import { type CachedState, type CacheStore } from '../../cache/cache-store.js';
 /** A JSON value that one start leaves in the cache for the next. */
 export class CacheNote<T> {
   constructor(
-    private readonly context: { readonly store: CacheStore; readonly clock: Clock },
+    private readonly context: { readonly store: CacheStore; readonly clock: Pick<Clock, 'wall'> },
     readonly id: readonly string[],
   ) {}
 

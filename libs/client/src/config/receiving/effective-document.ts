@@ -37,6 +37,8 @@ export interface DocumentLayers {
   readonly unavailableReason?: string | undefined;
   /** A document that an operator pinned. It replaces the release. */
   readonly pinned: { readonly document: ParsedDocument; readonly text: string } | undefined;
+  /** The documents that an operator pinned in place of bases, which `below` then lacks. */
+  readonly pinnedBases: ReadonlyMap<string, { readonly document: ParsedDocument }>;
   /** The values of the override file by path. They take precedence over everything. */
   readonly override: ReadonlyMap<string, ConfigValue> | undefined;
   /** The value of a variable that takes precedence over a released path. */
@@ -119,6 +121,8 @@ export function isSameInput(a: DocumentLayers, b: DocumentLayers | undefined): b
       (key) => a[key] === b?.[key],
     ) &&
     a.below.length === b?.below.length &&
+    a.pinnedBases.size === b.pinnedBases.size &&
+    a.pinnedBases.entries().every(([name, pinned]) => pinned === b.pinnedBases.get(name)) &&
     a.below.every(({ release }, at) => release === b.below[at]?.release)
   );
 }
@@ -131,19 +135,29 @@ export function releasedValues(parts: DocumentLayers): ReadonlyMap<string, Confi
 
 const empty: ParsedDocument = { format: 'json', values: new Map(), tree: {} };
 
-function layersOf({ name, release, below, pinned, source }: DocumentLayers): OverlayLayer<ValueOrigin>[] {
+function layersOf({
+  name,
+  release,
+  below,
+  pinned,
+  pinnedBases,
+  source,
+}: DocumentLayers): OverlayLayer<ValueOrigin>[] {
   if (pinned !== undefined) {
     return [{ document: pinned.document, origin: { source: 'override', namespace: name } }];
   }
   if (release === undefined) return [];
-  return [...below, { name, release }].map((layer) => ({
-    document: layer.release.document,
-    origin: {
-      source,
-      namespace: layer.name,
-      ...(layer.release.gray === undefined ? {} : { gray: layer.release.gray }),
-    },
-  }));
+  const released = (namespace: string, { document, gray }: LoadedRelease): OverlayLayer<ValueOrigin> => ({
+    document,
+    origin: { source, namespace, ...(gray === undefined ? {} : { gray }) },
+  });
+  const inherited = extendedNames(release).flatMap((namespace): OverlayLayer<ValueOrigin>[] => {
+    const { document } = pinnedBases.get(namespace) ?? {};
+    if (document !== undefined) return [{ document, origin: { source: 'override', namespace } }];
+    const base = below.find((layer) => layer.name === namespace);
+    return base === undefined ? [] : [released(namespace, base.release)];
+  });
+  return [...inherited, released(name, release)];
 }
 
 /** Empty unless a variable takes precedence over one of the paths. */
@@ -191,6 +205,11 @@ function revisionOf({ release, below, revision, pinned }: DocumentLayers): Revis
 /** Every document behind a view: the namespace's own one first, then those that it extends. */
 export function documentsOf(parts: DocumentLayers | undefined): DocumentLayers['below'] {
   return parts?.release === undefined ? [] : [{ name: parts.name, release: parts.release }, ...parts.below];
+}
+
+/** True if this document was released together with that namespace. */
+export function isPartOf({ release: { head } }: DocumentLayers['below'][number], name: string): boolean {
+  return head.group.length > 1 && head.group.some((ref) => formatRef(ref) === name);
 }
 
 /** The documents that a view does not have. */

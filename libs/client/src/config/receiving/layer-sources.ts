@@ -1,6 +1,6 @@
 import { type ConfigSettings, shownName } from '../model/config-options.js';
 import { type ConfigFreshness, type ConfigSource } from '../model/document-view.js';
-import { type DocumentLayers, documentsOf, extendedNames } from './effective-document.js';
+import { type DocumentLayers, documentsOf, extendedNames, isPartOf } from './effective-document.js';
 import { type LocalFiles } from './local-files.js';
 import { lostRevision } from './lost-rows.js';
 import { type StartRelease } from './namespace-feed.js';
@@ -43,7 +43,22 @@ export class LayerSources {
     }
     if (live === undefined && (!tracked.isOverdue || this.settings.mode === 'require-live')) return undefined;
     const cached = this.startupParts(name) ?? this.cachedParts(name);
-    return cached ?? (live === undefined ? this.defaultParts(tracked) : undefined);
+    if (cached !== undefined && this.fitsVariables(cached)) return cached;
+    return live === undefined ? this.defaultParts(tracked) : undefined;
+  }
+
+  /** False if the variables of this process came from a later release than these documents, or from a part of one. */
+  fitsVariables(parts: DocumentLayers): boolean {
+    const { preloaded, wiring } = this.settings;
+    return (preloaded?.namespaces ?? wiring.link?.namespaces ?? []).every((namespace) =>
+      documentsOf(this.startupParts(namespace)).every((variables) =>
+        documentsOf(parts).every(({ name, release }) => {
+          if (release.modRevision >= variables.release.modRevision) return true;
+          if (name !== variables.name) return !isPartOf(variables, name);
+          return namespace !== parts.name || release.head.sha256 === variables.release.head.sha256;
+        }),
+      ),
+    );
   }
 
   /** Undefined unless the application has chosen to start without a release that cannot be read. */
@@ -64,7 +79,8 @@ export class LayerSources {
     const lost = [tracked, ...bases].find(({ live }) => live?.isKept === true);
     if (lost !== undefined && shown === undefined && this.settings.mode === 'require-live')
       return `the store has lost the release of ${lost.name}; restore a backup, or release the configuration again`;
-    return bases.map((base) => base.unreadableReason).find((reason) => reason !== undefined);
+    const inherited = bases.filter(({ name }) => !this.files.pinned.has(name));
+    return inherited.map((base) => base.unreadableReason).find((reason) => reason !== undefined);
   }
 
   /** The releases that the preload or `conclave run` has turned into this process's variables. */
@@ -86,9 +102,10 @@ export class LayerSources {
     const cached = cache?.namespace(name);
     if (cached === undefined) return undefined;
     const below = this.below(cached.release, (other) => cache?.namespace(other)?.release);
-    if (below.length < extendedNames(cached.release).length) return undefined;
     const freshness: ConfigFreshness = { kind: 'cached', savedAt: cache?.savedAt ?? 0 };
-    return this.parts(name, 'cache', freshness, { ...cached, below });
+    const parts = this.parts(name, 'cache', freshness, { ...cached, below });
+    const hasAllBases = parts.below.length + parts.pinnedBases.size === extendedNames(cached.release).length;
+    return hasAllBases ? parts : undefined;
   }
 
   /** Adds what every source shares to the documents of one source. */
@@ -101,6 +118,8 @@ export class LayerSources {
     const namespace = shownName(this.settings, name);
     const override = this.files.overrides.get(name);
     const { env, secretKeys: keys, wiring } = this.settings;
+    const bases = extendedNames(release);
+    const pinnedBases = new Map(this.files.pinned.entries().filter(([base]) => bases.includes(base)));
     return {
       secrets: { env, keys, name },
       namespace,
@@ -108,8 +127,9 @@ export class LayerSources {
       override,
       localValue: wiring.localValue,
       release,
-      below,
+      below: below.filter((base) => !pinnedBases.has(base.name)),
       pinned,
+      pinnedBases,
       source,
       freshness,
       revision,

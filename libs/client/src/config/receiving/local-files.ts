@@ -2,6 +2,8 @@ import {
   checkDepth,
   type ConfigValue,
   documentFormats,
+  flatten,
+  isTree,
   type ParsedDocument,
   parseReleased,
   splitPath,
@@ -26,13 +28,16 @@ const lookEveryMs = 5_000;
 /**
  * The files that an operator writes beside the application: pinned documents of the cache, and the override
  * file. They are checked at intervals. A file that cannot be used causes a warning, and its last good content
- * stays in force until the file is repaired or removed.
+ * stays in force until the file is repaired or removed. An override file without any good content fails the start.
  */
 export class LocalFiles {
   /** Keyed by `app/namespace`. */
   pinned: ReadonlyMap<string, PinnedDocument> = new Map();
   /** Keyed by `app/namespace`, then by path. */
   overrides: ReadonlyMap<string, ReadonlyMap<string, ConfigValue>> = new Map();
+  /** Set while the override file has been invalid ever since the start. */
+  startProblem: string | undefined;
+  private hasReadOverrides = false;
   private seenPinned = '';
   private seenOverride = '';
   private timer: Timer | undefined;
@@ -104,18 +109,41 @@ export class LocalFiles {
   private async lookAtOverride(): Promise<boolean> {
     const { overrideFile, files } = this.settings;
     if (overrideFile === undefined) return false;
+    let bytes: Uint8Array | undefined;
     try {
-      const bytes = await files.read(overrideFile);
+      bytes = await files.read(overrideFile);
       const seen = bytes === undefined ? '' : pinnedText(bytes);
-      if (seen === this.seenOverride) return false;
+      if (seen === this.seenOverride && this.startProblem === undefined) return false;
       this.seenOverride = seen;
       this.overrides = this.overrideValues(seen, overrideFile);
+      this.startProblem = undefined;
       return true;
     } catch (error) {
+      const problem = `${overrideFile} is invalid: ${messageOf(error)}; correct or delete the file`;
       const effect = this.overrides.size > 0 ? '; its previous overrides still apply' : '';
-      this.warn(`${overrideFile} is ignored: ${messageOf(error)}${effect}`);
+      if (bytes === undefined || this.hasReadOverrides)
+        this.warn(`${overrideFile} is ignored: ${messageOf(error)}${effect}`);
+      else if (problem !== this.startProblem) {
+        this.startProblem = problem;
+        // A subscriber gets no error, so only this shows why it has no values.
+        this.warn(problem);
+      }
       return false;
+    } finally {
+      this.hasReadOverrides ||= this.startProblem === undefined;
     }
+  }
+
+  /** The preload sets its variables without this file, so not even a restart would apply such an entry. */
+  private checkNotPreloaded(name: string, path: string, value: ConfigValue): void {
+    const { preloaded, wiring } = this.settings;
+    if (preloaded?.namespaces.includes(name) !== true || wiring.isLoader === true) return;
+    const leaves = isTree(value) ? [...flatten(value).keys()].map((leaf) => `${path}.${leaf}`) : [path];
+    const fixed = leaves.find((leaf) => preloaded.covers(name, leaf) && wiring.isLive?.(leaf) !== true);
+    if (fixed !== undefined)
+      throw new Error(
+        `${preloaded.variableOf(fixed)} is set by the preload, which does not read this file; move the entry to the environment, or add the variable to liveVariables`,
+      );
   }
 
   private overrideValues(text: string, source: string): Map<string, ReadonlyMap<string, ConfigValue>> {
@@ -128,6 +156,7 @@ export class LocalFiles {
       for (const [path, value] of values) {
         splitPath(path);
         checkDepth(value, `'${path}' of '${asked}'`);
+        this.checkNotPreloaded(namespaceName(this.settings, asked), path, value);
         if (JSON.stringify([path, value]).includes('\uFFFD')) {
           const message = `'${path}' of '${asked}' in ${source} is applied with replacement characters; save the file as UTF-8`;
           this.settings.warn({ code: 'document-corrected', namespace: asked, message });

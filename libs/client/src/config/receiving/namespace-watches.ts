@@ -75,13 +75,19 @@ export class NamespaceWatches {
       if (tracked.live === undefined) this.overdue.add(name);
       this.observer.changed(name, 'initial');
     };
+    if (tracked.live !== undefined) return tracked;
     // A start that blocks the event loop has not given the store any time to respond.
-    if (tracked.live === undefined)
-      pauseWithoutStalls(this.context.clock, this.settings.startMs, tracked.waiting).then(
-        onOverdue,
-        () => undefined,
-      );
+    const waitMs = this.isOutageOverdue ? 0 : this.settings.startMs;
+    pauseWithoutStalls(this.context.clock, waitMs, tracked.waiting).then(onOverdue, () => undefined);
     return tracked;
+  }
+
+  /** True if another namespace has already waited the whole time limit for a store that still does not respond. */
+  private get isOutageOverdue(): boolean {
+    return (
+      this.overdue.values().some((name) => this.watches.get(name)?.failure === undefined) &&
+      this.watches.values().every(({ freshness }) => freshness?.kind !== 'live')
+    );
   }
 
   close(): void {

@@ -1,3 +1,4 @@
+import { AsyncLocalStorage } from 'node:async_hooks';
 import { type Subscription } from 'rxjs';
 import { type OnConfigWarning } from '../../base/config-warning.js';
 import { type Duration, durationMs } from '../../base/duration.js';
@@ -53,6 +54,9 @@ interface Waiting<C> {
   readonly tickets: readonly Ticket[];
 }
 
+/** Identifies the handler call from which some code runs. */
+const callers = new AsyncLocalStorage<object>();
+
 /** The default timeout outlasts TypeORM's retries, and ends before the default of `--wait`. @throws InvalidArgumentError */
 export function handlerTimes(
   { debounce = 0, timeout = '45s' }: Pick<ChangeOptions, 'debounce' | 'timeout'>,
@@ -77,6 +81,7 @@ export class ChangeHandler<C extends object> {
   /** The last value that was passed on or skipped. */
   private seen: Readonly<C>;
   private running: Promise<void> | undefined;
+  private currentCall: object | undefined;
   private timer: Timer | undefined;
   private phase: 'held' | 'started' | 'stopped' = 'held';
 
@@ -112,10 +117,15 @@ export class ChangeHandler<C extends object> {
     } else if (this.waiting.length > 0) this.due();
   }
 
-  /** Prevents further calls. Resolves when the running call has ended. */
+  /** Prevents further calls. Resolves when the running call has ended, or at once within that call. */
   async stop(): Promise<void> {
     this.subscription.unsubscribe();
     this.preventCalls();
+    if (this.currentCall === undefined || callers.getStore() !== this.currentCall) await this.ended();
+  }
+
+  /** Resolves when no call is running. */
+  async ended(): Promise<void> {
     await this.running;
   }
 
@@ -193,13 +203,14 @@ export class ChangeHandler<C extends object> {
       expire();
     });
     try {
-      await call(change);
+      await callers.run((this.currentCall = {}), call, change);
       // This success ends the failure, but says nothing about the later values.
       record.reopen(this.waitingTickets());
       record.settle(tickets, 'succeeded');
     } catch (error) {
       record.settle(tickets, { reason: record.reasonOf(error) });
     } finally {
+      this.currentCall = undefined;
       timer.cancel();
     }
   }

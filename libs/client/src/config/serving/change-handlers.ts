@@ -67,7 +67,10 @@ export class ChangeHandlers {
     };
     const handler = new ChangeHandler(ref, options, { name, call, clock, record, warn });
     handler.start();
-    return () => handler.stop().then(() => record.settle([], 'succeeded'));
+    return () => {
+      void handler.ended().then(() => record.settle([], 'succeeded'));
+      return handler.stop();
+    };
   }
 
   recordOf(ref: object, name: string, cause: Receiver = 'handler'): HandlerRecord {

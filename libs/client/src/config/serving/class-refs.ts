@@ -16,15 +16,15 @@ import { type ApplicationPhase } from '../../base/application-phase.js';
 import { type ConfigSettings, namespaceName } from '../model/config-options.js';
 import { type RequestedNamespace } from '../admitting/admission-state.js';
 import { type ConfigReader } from '../admitting/config-reader.js';
-import { wrapperCanReturn } from '../admitting/wrapper-check.js';
 import { type ViewChange } from '../admitting/release-admission.js';
+import { type Validators } from '../admitting/validators.js';
 import { LiveConfigRef, type RefSource } from './config-ref.js';
 import { type Declarations } from './declarations.js';
 import { type ConfigFreshness, type DocumentView } from '../model/document-view.js';
 import { type KnownSecrets } from '../model/known-secrets.js';
 import { PlainClassSource } from './plain-class-source.js';
 import { type Consumers } from './consumers.js';
-import { sharedFallback, startValue } from './start-value.js';
+import { type FallbackViews, sharedFallback, startValue } from './start-value.js';
 import { type StartupValues } from './startup-values.js';
 
 export interface ClassDependencies {
@@ -43,6 +43,7 @@ export interface ClassDependencies {
   readonly declarations: Declarations;
   readonly running: Consumers;
   readonly startup: StartupValues;
+  readonly validators: Pick<Validators, 'count'>;
 }
 
 type AnyRef = LiveConfigRef<object>;
@@ -99,7 +100,7 @@ export class ClassRefs {
    * reverts the other namespaces of a release.
    */
   accepted(namespace: RequestedNamespace | undefined): DocumentView | undefined {
-    const hasFailed = namespace?.failedStart !== undefined && namespace.accepted === namespace.view;
+    const hasFailed = namespace?.hasFailedStart === true && namespace.accepted === namespace.view;
     return this.starting > 0 || hasFailed ? undefined : namespace?.accepted;
   }
 
@@ -175,7 +176,12 @@ export class ClassRefs {
     try {
       if (isRetry && namespace.view === undefined) await reader.awaitStoreAgain(namespace);
       await reader.settled(namespace);
-      return this.start(definition, reader, namespace, isFirstReader);
+      if (reader.files.startProblem !== undefined) await reader.checkOverrideFile();
+      const candidates = (): readonly DocumentView[] => reader.admission.fallbacksOf(namespace);
+      const valid = this.needsValidators(definition, namespace)
+        ? await reader.validFallbacks(namespace, candidates())
+        : undefined;
+      return this.start(definition, reader, namespace, isFirstReader, () => valid ?? candidates());
     } catch (error) {
       stopReading();
       throw error;
@@ -187,24 +193,29 @@ export class ClassRefs {
     }
   }
 
+  /** True if the class needs a fallback, which the validators have not seen. */
+  private needsValidators<C extends object>(
+    definition: ConfigClassDefinition<C>,
+    { accepted }: RequestedNamespace,
+  ): boolean {
+    if (this.context.validators.count === 0 || accepted === undefined) return false;
+    return 'violations' in evaluateClass(definition, accepted, this.surroundings());
+  }
+
   /** @param isFirstReader true when the namespace had no view before this class requested it. */
   private start<C extends object>(
     definition: ConfigClassDefinition<C>,
     reader: ConfigReader,
     namespace: RequestedNamespace,
     isFirstReader: boolean,
+    fallbacks: FallbackViews,
   ): LiveConfigRef<C> {
     const { secrets, startup, freshness } = this.context;
     const { admission, settings } = reader;
     const { name } = namespace;
-    const shared = this.isServing ? undefined : sharedFallback(definition, reader, namespace);
+    const shared = this.isServing ? undefined : sharedFallback(definition, reader, namespace, fallbacks);
     if (shared !== undefined) admission.returnToCache(name, shared, true);
-    const { value, view, reason } = startValue(definition, reader, namespace);
-    // A fallback would leave the rejected values in the variables, which ConfigService reads too.
-    if (reason !== undefined && !this.isServing && wrapperCanReturn(reader, namespace)) {
-      admission.noteStart(name, definition, reason);
-      throw new ConfigInvalidError(view.namespace, namespace.view?.revision ?? 0n, [reason]);
-    }
+    const { value, view, reason } = startValue(definition, reader, namespace, fallbacks);
     // The view may be a fallback from the cache, which no change announces.
     secrets.remember([view], 'applied');
     if (reason !== undefined) admission.rejectAtStart(name, { name: definition.name, reason });

@@ -3,11 +3,13 @@ import { evaluateClass } from './class-values.js';
 import { type ConfigClassDefinition } from '../model/config-class.js';
 import { shownName } from '../model/config-options.js';
 import { type ConfigReader } from '../admitting/config-reader.js';
-import { wrapperCanReturn } from '../admitting/wrapper-check.js';
 import { type DocumentView } from '../model/document-view.js';
 import { type TrackedNamespace } from '../receiving/tracked-namespace.js';
 import { inputsOf, isSameInput } from '../receiving/effective-document.js';
 import { type RequestedNamespace } from '../admitting/admission-state.js';
+
+/** The earlier views that the validators accept, best first. A function, because few starts need them. */
+export type FallbackViews = () => readonly DocumentView[];
 
 interface StartValue<C> {
   readonly value: C;
@@ -17,8 +19,8 @@ interface StartValue<C> {
 }
 
 /**
- * The first value of a config class. It prefers the view that the other readers have, then the newest one, the one that the
- * process's variables came from, and the cached one.
+ * The first value of a config class. It prefers the view that the other readers have, then the newest one, and then
+ * the fallbacks.
  *
  * @throws ConfigInvalidError, ConfigUnavailableError.
  */
@@ -26,6 +28,7 @@ export function startValue<C extends object>(
   definition: ConfigClassDefinition<C>,
   reader: ConfigReader,
   namespace: RequestedNamespace,
+  fallbacks: FallbackViews,
 ): StartValue<C> {
   const { name, accepted, rejection, decided } = namespace;
   // A rejected view can be older than the newest release, or than the last edit of the override file.
@@ -48,9 +51,7 @@ export function startValue<C extends object>(
   const kept = accepted === view ? undefined : startWith(accepted);
   const result = evaluateClass(definition, view, reader.settings);
   const fallback = (): StartValue<C> | undefined =>
-    keepsLast
-      ? (kept ?? startWith(reader.startupView(name)) ?? startWith(reader.cachedView(name)))
-      : undefined;
+    keepsLast ? (kept ?? fallbacks().values().map(startWith).find(Boolean)) : undefined;
   if (!('violations' in result)) return kept ?? { value: result.value, view };
   const reason = result.violations.join('; ');
   const instead = fallback();
@@ -69,15 +70,14 @@ export function startValue<C extends object>(
 export function sharedFallback<C extends object>(
   definition: ConfigClassDefinition<C>,
   reader: ConfigReader,
-  namespace: RequestedNamespace,
+  { accepted, view }: RequestedNamespace,
+  fallbacks: FallbackViews,
 ): DocumentView | undefined {
-  const { name, accepted, view } = namespace;
-  if (accepted === view || definition.onInvalid === 'fail' || wrapperCanReturn(reader, namespace))
-    return undefined;
+  if (accepted === view || definition.onInvalid === 'fail') return undefined;
   const accepts = (candidate: DocumentView | undefined): boolean =>
     candidate !== undefined && 'value' in evaluateClass(definition, candidate, reader.settings);
   if (accepts(accepted) || !accepts(view)) return undefined;
-  return [reader.startupView(name), reader.cachedView(name)].find(accepts);
+  return fallbacks().find(accepts);
 }
 
 function unavailable(shown: string, reader: ConfigReader, tracked: TrackedNamespace): ConfigUnavailableError {
