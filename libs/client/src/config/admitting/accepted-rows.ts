@@ -21,13 +21,13 @@ export class AcceptedRows {
   private readonly received = new WeakMap<LoadedRelease, StoredRows>();
 
   constructor(
-    private readonly reader: Pick<ConfigReader, 'all' | 'asked' | 'find' | 'partsWith' | 'isEarly'>,
+    private readonly reader: Pick<ConfigReader, 'all' | 'asked' | 'find' | 'partsWith' | 'mayYetReject'>,
     private readonly validators: Validators,
   ) {}
 
   update(cache: StateCache): void {
     const { all, asked } = this.reader;
-    if (this.reader.isEarly && all.some((tracked) => this.isPartial(tracked, cache))) return;
+    if (all.some((tracked) => this.isPartial(tracked, cache))) return;
     // No validator sees the releases that a pinned document replaces.
     const waiting = asked.filter(
       (one) => one.isRejected || one.isValidating || one.hasFailedStart || one.decided?.pinned !== undefined,
@@ -48,15 +48,17 @@ export class AcceptedRows {
   }
 
   /**
-   * True if the newest release also has a namespace that this client does not read, and the cache has earlier releases
-   * of both. The application may still reject that other part, and then needs them.
+   * True if the application may yet reject another part of the newest release, and the cache has earlier releases of
+   * both namespaces. Its next start then needs them.
    */
   private isPartial({ name, live }: TrackedNamespace, cache: StateCache): boolean {
     const { head, modRevision = 0n } = live?.release ?? {};
     const hasEarlier = (each: string): boolean =>
       cache.revisionOf(each) > 0n && cache.revisionOf(each) < modRevision;
-    const unread = (head?.group ?? []).map(formatRef).filter((each) => this.reader.find(each) === undefined);
-    return hasEarlier(name) && unread.some(hasEarlier);
+    const open = (head?.group ?? [])
+      .map(formatRef)
+      .filter((each) => each !== name && this.reader.mayYetReject(each));
+    return open.some(hasEarlier) && hasEarlier(name);
   }
 
   /**

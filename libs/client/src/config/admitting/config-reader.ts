@@ -75,6 +75,7 @@ export class ConfigReader {
   private readonly addresses: Subscription | undefined;
   private isPrepared = false;
   private hasStarted = false;
+  private readonly isServing: () => boolean;
   /** True from an interruption of a watch until the releases that it has missed are applied or rejected. */
   isBehind = false;
   private readonly unknown: ConfigFreshness;
@@ -89,6 +90,7 @@ export class ConfigReader {
     const { clock, endpoints } = context;
     const { app, env, cache, traits, warn, wiring } = settings;
     const id = ['config', env, app];
+    this.isServing = application.isServing;
     this.accepted = new AcceptedRows(this, application.validators);
     const collect = (): ReadonlyMap<string, StoredRows> => this.candidate ?? new Map(this.accepted.rows);
     const state =
@@ -188,8 +190,15 @@ export class ConfigReader {
     return valid;
   }
 
-  /** True while the application may still load config classes that this client does not know. */
-  get isEarly(): boolean {
+  /** True if this client runs before the application has loaded the config classes of that namespace. */
+  mayYetReject(name: string): boolean {
+    const { isPreload, isLoader } = this.settings.wiring;
+    if (!this.isEarly) return false;
+    if (this.find(name) === undefined || isLoader === true) return true;
+    return isPreload !== true && (!this.isServing() || this.requested(name)?.hasFailedStart === true);
+  }
+
+  private get isEarly(): boolean {
     const { preloaded, wiring } = this.settings;
     return !this.hasStarted && (preloaded !== undefined || wiring.isLoader === true);
   }
@@ -300,6 +309,8 @@ export class ConfigReader {
   }
 
   async close(): Promise<void> {
+    // Nothing else tells a short-lived process that its classes have accepted a joint release.
+    if (this.isEarly && !this.stopping.signal.aborted) this.updated();
     this.stopping.abort(new ClosedError());
     this.addresses?.unsubscribe();
     this.watches.close();
