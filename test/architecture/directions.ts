@@ -22,7 +22,16 @@ const grpc = '@conclave/grpc';
 const model = '@conclave/config-model';
 
 const configBase = sdkFolders('base', 'cache', 'kv', 'lease', 'watch');
-const configPackages = [protocol, model, 'rxjs', 'node:crypto', 'node:os', 'node:util', buffer];
+const configPackages = [
+  protocol,
+  model,
+  'rxjs',
+  'node:async_hooks',
+  'node:crypto',
+  'node:os',
+  'node:util',
+  buffer,
+];
 
 /** The folders of `config/` follow a release. Each may import from those before it, and types count as imports. */
 const configDirections: readonly Direction[] = [

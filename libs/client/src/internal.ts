@@ -5,6 +5,7 @@ export { grpcTransportOver } from './remote/grpc-transport.js';
 export { internal, type InternalConfigOptions } from './config/model/config-options.js';
 export { identityOf } from './config/admitting/wrapper-check.js';
 export { type ConfigInternals, internalsOf } from './config/config-internals.js';
+export { CacheNote } from './config/receiving/cache-note.js';
 export { isReady } from './config/reporting/combined-report.js';
 export { noResult } from './config/reporting/health-checks.js';
 export { startupDocuments } from './config/receiving/startup-release.js';

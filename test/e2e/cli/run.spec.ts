@@ -315,7 +315,7 @@ describe.concurrent('ConclaveModule under conclave run', () => {
 
   it('starts with the last good variables after a config class has failed a start', async (test) => {
     const namespace = await fixture.namespace('validated-start', 'APP_MODE: one\nAPP_BANNER: first');
-    const launch = () => launchApplication(fixture, test, namespace, '--settle=50ms');
+    const launch = () => launchApplication(fixture, test, namespace);
     const first = launch();
     await namespace.reports({ applied: 1 });
     await first.prints('started first');

@@ -43,7 +43,7 @@ export interface Decisions {
   readonly rejected?: readonly string[];
   /** By namespace: its document and its bases when the command was last started. */
   readonly startup?: Readonly<Record<string, readonly StartupDocument[]>>;
-  /** True if the wrapper starts the command again with an earlier release when that start fails. */
+  /** Makes an SDK of 0.6.0 fail a start whose config classes reject the variables, as later ones always do. */
   readonly canReturn?: boolean;
   /**
    * After a failed restart: the paths and values with which the command starts again, by namespace. They are the
@@ -71,6 +71,8 @@ export interface ReportLink {
   readonly started: Promise<void>;
   start(): void;
   send(row: string): void;
+  /** Names the releases that the application rejects, so that the next start does not get them as variables. */
+  reject(identities: readonly string[]): void;
   serve(handler: CheckHandler): void;
   close(): void;
 }

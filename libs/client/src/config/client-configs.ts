@@ -128,6 +128,8 @@ export class ClientConfigs implements Configs {
       mayCount: settings?.report === true && settings.countRequests,
       isCounting: () => this.reporter.isCounting,
       cacheCandidate: () => this.reading?.reader.cacheCandidate(),
+      retryRejected: () => this.reading?.reader.retryRejected(),
+      checkOverrideFile: async () => this.reading?.reader.checkOverrideFile(),
       lastRun: (name) => this.reading?.reader.lastRunView(name),
       peek: (name) => this.peek(name),
       peekSnapshots: () => this.peekSnapshots(),

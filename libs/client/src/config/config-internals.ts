@@ -24,6 +24,10 @@ export interface ConfigInternals {
   readonly isCounting: () => boolean;
   /** Caches the releases that a validator is still applying, until it has decided. */
   readonly cacheCandidate: () => void;
+  /** Validates the rejected releases again. */
+  readonly retryRejected: () => void;
+  /** Rejects if the override file fails the start. A client that has requested nothing has not read it. */
+  readonly checkOverrideFile: () => Promise<void>;
   /** The document of an `app/namespace` with which the previous process has run. */
   readonly lastRun: (name: string) => DocumentView | undefined;
   /** Like `current`, but it does not declare that the application may read every key. */

@@ -99,7 +99,8 @@ export interface Configs {
    * in progress until the handler finishes. If the handler throws or times out, it reports the release as failed, until
    * a later call succeeds. A registered handler keeps the process running.
    *
-   * @returns a function that removes the handler, and resolves when a running call has finished.
+   * @returns a function that removes the handler, and resolves when a running call has finished. Within that call,
+   * it resolves at once.
    * @throws InvalidArgumentError, ClosedError.
    *
    * @example
@@ -187,7 +188,8 @@ export interface Configs {
   /**
    * Adds a validator, which may be asynchronous. Later changes are applied only after it has accepted them. A
    * rejection keeps the last good documents and is reported to the center. The validator also runs for preflight
-   * checks. Add it before you request namespaces, so that it validates the first documents too.
+   * checks. Add it before you request namespaces, so that it validates the first documents too. A start's cached
+   * fallback is rejected only by violations that it returns within `start.timeout`.
    *
    * @returns a function that removes the validator.
    * @throws InvalidArgumentError, ClosedError.

@@ -52,13 +52,16 @@ export class PreloadedInstance implements Preloaded {
 
   readonly validate = async (documents: Documents): Promise<readonly string[]> => {
     // Once the application runs, its classes decide. They may belong to a corrected build.
-    const isRejected = (name: string): boolean =>
-      this.startupView(name) === undefined &&
-      this.context.rejections.has(name, documents.get(shownName(this, name)));
+    const isRejected = (name: string): boolean => {
+      const view = documents.get(shownName(this, name));
+      // A fallback is the last chance of such a build to start.
+      const isFallback = view?.freshness.kind === 'cached';
+      return this.startupView(name) === undefined && !isFallback && this.context.rejections.has(name, view);
+    };
     const rejected = this.namespaces.find(isRejected);
     return rejected === undefined
       ? this.variables.validate(documents)
-      : [`a config class rejected this release of ${rejected} in an earlier run`];
+      : [`the application rejected this release of ${rejected} in an earlier run`];
   };
 
   noteRejection(name: string, view: DocumentView | undefined): void {

@@ -1,5 +1,5 @@
 import { type ConnectionUrl, variableNaming } from '@conclave/config-model';
-import { ConfigInvalidError, InvalidArgumentError, isConclaveError } from '../base/errors.js';
+import { InvalidArgumentError, isConclaveError } from '../base/errors.js';
 import { type ClientWarning } from '../base/host.js';
 import { type CacheStore } from '../cache/cache-store.js';
 import { fileCache } from '../cache/file-cache.js';
@@ -27,7 +27,7 @@ import { PreloadedInstance } from './instance.js';
 import { beginLoading } from './loading.js';
 import { type Pm2Worker } from './pm2.js';
 import { Rejections } from './rejections.js';
-import { type Documents, type Variables } from './variables.js';
+import { type Variables } from './variables.js';
 import { nodeRuntime } from '../base/runtime.js';
 import { resolveOptions } from '../url-options.js';
 
@@ -82,6 +82,7 @@ async function load(variables: Variables, { role, isInline }: PreloadedProcess):
   const cache = fileCache({ onWarning });
   const rejections = new Rejections(cache, ['rejected', env, app]);
   await rejections.load();
+  process.once('exit', () => rejections.saveAtExit());
   const close = (): Promise<void> => client.close({ drain: closeMs });
   let isExiting = (): boolean => true;
   const resume = (): void => {
@@ -108,7 +109,6 @@ async function load(variables: Variables, { role, isInline }: PreloadedProcess):
   let client = createClient({ onWarning, config });
   try {
     const documents = await firstDocuments(client, variables.plan).finally(() => variables.checkSchema());
-    await checkCached(variables, documents);
     await variables.apply(documents);
     if ([...documents.values()].some(({ freshness }) => freshness.kind === 'live'))
       await instance.saveCache();
@@ -139,18 +139,6 @@ function confirmOnSuccess(cache: CacheStore, instance: PreloadedInstance): () =>
   };
   process.once('exit', onExit);
   return () => void process.off('exit', onExit);
-}
-
-/**
- * The cached release can be invalid too: the schema may have changed, or may not have accepted a release yet.
- * The application would then fail with a message that quotes its secrets.
- */
-async function checkCached(variables: Variables, documents: Documents): Promise<void> {
-  if ([...documents.values()].every(({ freshness }) => freshness.kind !== 'cached')) return;
-  const violations = await variables.validate(documents);
-  if (violations.length === 0) return;
-  const remedy = 'the cache has no valid release either, so roll back or release valid values';
-  throw new ConfigInvalidError(variables.plan.namespaces.join(', '), 0n, [...violations, remedy]);
 }
 
 /** Holds warnings back until the start has succeeded. Its error repeats them, except why a cache was not used. */

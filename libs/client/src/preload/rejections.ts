@@ -1,4 +1,5 @@
-import { type CacheStore } from '../cache/cache-store.js';
+import { type CachedState, type CacheStore } from '../cache/cache-store.js';
+import { saveAtExit } from '../cache/save-at-exit.js';
 import { type DocumentView } from '../config/model/document-view.js';
 
 type Release = Pick<DocumentView, 'release' | 'sha256' | 'revision' | 'origins'>;
@@ -10,6 +11,7 @@ type Release = Pick<DocumentView, 'release' | 'sha256' | 'revision' | 'origins'>
 export class Rejections {
   /** The release by `app/namespace`. */
   private known = new Map<string, string>();
+  private unsaved: CachedState | undefined;
 
   constructor(
     private readonly cache: CacheStore,
@@ -36,7 +38,15 @@ export class Rejections {
       modRevision: 0n,
     }));
     // The hash identifies a release in any cluster.
-    void this.cache.save(this.id, { clusterId: 0n, revision: 0n, savedAt: 0, entries });
+    const state = (this.unsaved = { clusterId: 0n, revision: 0n, savedAt: 0, entries });
+    void this.cache.save(this.id, state).then(() => {
+      if (this.unsaved === state) this.unsaved = undefined;
+    });
+  }
+
+  /** A rejection that fails the start can end the process before it is saved. */
+  saveAtExit(): void {
+    if (this.unsaved !== undefined) saveAtExit(this.cache, this.id, this.unsaved);
   }
 }
 

@@ -64,7 +64,8 @@ async function preload(
     close: () => void own.close(),
   });
   const options: Partial<InternalConfigOptions> = { report: true, [internal]: { preloaded } };
-  const client = (instanceId = 'pod-1'): ConclaveClient => center.client({ ...options, instanceId });
+  const client = (instanceId = 'pod-1', overrideFile?: string): ConclaveClient =>
+    center.client({ ...options, instanceId, ...(overrideFile && { overrideFile }) });
   const own = client();
   await variables.apply(await firstDocuments(own, variables.plan));
   await preloaded.saveCache();
@@ -251,6 +252,50 @@ describe("an application's own client", () => {
     expect(await (await run('81'))()).toEqual(kept);
     expect(await (await run('none'))()).toEqual(['80', '80', 'applied', true]);
     expect(await (await run('none'))()).toEqual(['81', '81', 'applied', undefined]);
+  });
+
+  describe('with a class that rejects its part of a joint release', () => {
+    const Billing = configClass<Record<string, unknown>>({
+      name: 'Billing',
+      namespace: 'billing',
+      validate: (value) => (value['price'] === 1_600 ? { violations: ['price: is too high'] } : { value }),
+    });
+    const releaseBoth = async (): Promise<void> => {
+      center.publish({ env: { content: 'PORT: "81"' }, billing: { content: 'price: 1600' } });
+      await center.clock.advance(1_000);
+    };
+
+    /** Resolves to the values of one run of the application. */
+    async function run(meanwhile?: () => Promise<void>): Promise<unknown> {
+      const { values, own, client } = await preload();
+      const application = client();
+      const ref = await application.config.ref(Billing).catch(() => undefined);
+      await meanwhile?.();
+      await Promise.all([application.close(), own.close()]);
+      return ref === undefined ? 'no start' : [values['PORT'], ref.value['price']];
+    }
+
+    const good = ['80', 10];
+    beforeEach(() => void center.publish({ billing: { content: 'price: 10' } }));
+
+    it('keeps every part from the next starts', async () => {
+      expect([await run(releaseBoth), await run(), await run()]).toEqual([good, good, good]);
+    });
+
+    it('fails the start that first meets the release, and no later one', async () => {
+      await run();
+      await releaseBoth();
+      expect([await run(), await run(), await run()]).toEqual(['no start', good, good]);
+    });
+  });
+
+  it('does not start with an override of a variable that only the preload sets', async () => {
+    const { client } = await preload();
+    center.overrides.set('local.json', '{ "version": 1, "entries": { "env": { "db": { "host": "x" } } } }');
+    const Env = configClass({ name: 'Env', namespace: 'env', validate: (value) => ({ value }) });
+    await expect(client('pod-1', 'local.json').config.ref(Env)).rejects.toThrow(
+      'DB_HOST is set by the preload',
+    );
   });
 
   it('does not keep a corrected base from the next start', async () => {

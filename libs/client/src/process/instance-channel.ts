@@ -38,12 +38,13 @@ export interface SharedInstance {
 }
 
 /**
- * One JSON line: a member's live variables, row or clean exit, the wrapper's decisions, a request with `check`, or the
+ * One JSON line: a member's live variables, row, rejections or clean exit, the wrapper's decisions, a request with `check`, or the
  * response with the same `id`.
  */
 interface Message {
   readonly live?: readonly string[];
   readonly row?: string;
+  readonly rejected?: readonly string[];
   readonly isFinished?: true;
   /** A counter's process has accepted a connection. */
   readonly isServing?: true;
@@ -62,6 +63,8 @@ export interface ChannelContext {
   readonly failed: (error: Error) => void;
   /** Called when a member has not come back in time. */
   readonly dropped: () => void;
+  /** Receives the identities of the releases that the connected members reject. */
+  readonly rejected?: (identities: readonly string[]) => void;
   readonly clock?: Clock;
 }
 
@@ -128,7 +131,9 @@ export class InstanceChannel implements ReportMembers {
   private add(socket: Socket): void {
     const [replaced] = this.missing.keys();
     if (replaced !== undefined) this.forget(replaced);
-    const member = new Member(socket, replaced?.earlierRow, ({ live }) => {
+    const member = new Member(socket, replaced?.earlierRow, ({ live, rejected }) => {
+      if (rejected !== undefined)
+        this.context.rejected?.([...this.connected].flatMap((each) => each.rejected));
       this.liveVariables = live ?? this.liveVariables;
       this.changed();
     });
@@ -177,6 +182,7 @@ export class InstanceChannel implements ReportMembers {
 
 class Member implements ReportMember {
   row: string | undefined;
+  rejected: readonly string[] = [];
   isFinished = false;
   isServing = false;
   private readonly pending = new Map<number, (verdict: string | undefined) => void>();
@@ -190,6 +196,7 @@ class Member implements ReportMember {
     onMessages(socket, (message) => {
       if (message.id !== undefined) return this.pending.get(message.id)?.(message.verdict);
       this.row = message.row ?? this.row;
+      this.rejected = message.rejected ?? this.rejected;
       this.isFinished ||= message.isFinished === true;
       this.isServing ||= message.isServing === true;
       changed(message);
@@ -240,6 +247,7 @@ export async function joinInstance(
   process.once('exit', onExit);
   socket.once('close', () => process.off('exit', onExit));
   let start = (): void => undefined;
+  let lastRejected: string | undefined;
   return {
     build,
     namespaces,
@@ -252,6 +260,10 @@ export async function joinInstance(
     started: new Promise((resolve) => (start = resolve)),
     start,
     send: (row) => send(socket, { row }),
+    reject: (rejected) => {
+      if (rejected.join() !== lastRejected) send(socket, { rejected });
+      lastRejected = rejected.join();
+    },
     serve: (given) => void (handler = given),
     close: () => {
       send(socket, { isFinished: true });

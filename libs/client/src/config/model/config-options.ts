@@ -144,6 +144,8 @@ export interface ProcessWiring {
   readonly connection?: string;
   /** Set for the preload's own client. */
   readonly isPreload?: true;
+  /** Set for the client of `configCenterLoader`, which closes before the application's own starts. */
+  readonly isLoader?: true;
   /** How long the first report waits. */
   readonly quietMs?: number;
   /** Clients in other processes that belong to this instance. */

@@ -78,7 +78,7 @@ export interface Preloaded {
   defaults(): ReadonlyMap<string, unknown> | undefined;
   /** The paths whose variables have a value from another source. */
   overriddenPaths(name: string, view: DocumentView): readonly string[];
-  /** Receives the document that config classes reject, or undefined when they accept the newest one. */
+  /** Receives the document that the application rejects, or undefined when it accepts the newest one. */
   noteRejection(name: string, view: DocumentView | undefined): void;
   /** The first reporter is the preload's own. The second replaces it, so that the process stays one instance. */
   attach(reporter: Reporter): Predecessor | undefined;

@@ -17,6 +17,8 @@ import { BuildId } from './build-id.js';
 import { type ClassRefs } from '../serving/class-refs.js';
 import { type ConfigSettings } from '../model/config-options.js';
 import { type ConfigReader, type ReaderDependencies } from '../admitting/config-reader.js';
+import { rejectedVariables } from '../admitting/rejected-variables.js';
+import { identityOf } from '../admitting/wrapper-check.js';
 import { type Declarations } from '../serving/declarations.js';
 import { type DocumentView } from '../model/document-view.js';
 import { type FreezeWatch } from '../admitting/freeze-watch.js';
@@ -130,6 +132,12 @@ export class InstanceReporter {
       this.startCounting(settings.wiring.requests ?? this.context.countRequests?.());
     const report = this.startReporting(reader, settings);
     if (settings.preloaded) this.followPreload(reader, freezes, report, settings.preloaded);
+    const { link } = settings.wiring;
+    if (link !== undefined)
+      this.followRejections(reader, link.namespaces, (rejected) => {
+        const identities = [...rejected.values()].flatMap((view) => (view ? identityOf(view) : []));
+        if (identities.length > 0 || rejected.size === link.namespaces.length) link.reject(identities);
+      });
     if (settings.preloaded?.loading) this.followLoading(reader, settings.preloaded.loading);
   }
 
@@ -239,12 +247,30 @@ export class InstanceReporter {
     this.subscriptions.add(() => preloaded.detach(reporter));
     if (predecessor !== undefined) report.succeed(predecessor);
     if (predecessor !== undefined)
-      this.subscriptions.add(reader.news$.subscribe(() => noteRejections(reader, preloaded)));
+      this.followRejections(reader, preloaded.namespaces, (rejected) => {
+        for (const [name, view] of rejected) preloaded.noteRejection(name, view);
+      });
     this.parts.validators.add(preloaded.validate, { countsAsCheck: preloaded.hasSchema });
     for (const name of preloaded.namespaces) {
       this.parts.declarations.addOpaque(reader.ask(name), preloaded.permitted);
       this.running.open(name);
     }
+  }
+
+  /** A starting application may not have loaded the class that rejects a release, so it withdraws no rejection. */
+  private followRejections(
+    reader: ConfigReader,
+    names: readonly string[],
+    note: (rejected: ReturnType<typeof rejectedVariables>) => void,
+  ): void {
+    const { phase } = this.context;
+    const update = (): void => {
+      const all = rejectedVariables(reader, names, this.parts.classes().isServing);
+      const known = new Map(all.entries().filter(([, view]) => view !== undefined || phase.current === 'up'));
+      if (known.size > 0) note(known);
+    };
+    this.subscriptions.add(reader.news$.subscribe(update));
+    phase.on('up', update);
   }
 
   private followLoading(reader: ConfigReader, loading: Loading): void {
@@ -321,10 +347,4 @@ export class InstanceReporter {
       watchingChanged: () => report.due(),
     });
   }
-}
-
-function noteRejections(reader: ConfigReader, preloaded: Preloaded): void {
-  for (const { name, view, classRejections, source } of reader.asked)
-    if (source === 'server' && preloaded.namespaces.includes(name))
-      preloaded.noteRejection(name, classRejections.length > 0 ? view : undefined);
 }

@@ -233,13 +233,14 @@ describe('the row names the release that the client runs', () => {
   });
 });
 
-it('an override file with a value of 5,000 levels is ignored with a warning', async () => {
+it('an override file with a value of 5,000 levels is invalid', async () => {
   const center = centerWith();
   const deep = '['.repeat(5_000) + ']'.repeat(5_000);
   center.overrides.set('/override.json', `{"version":1,"entries":{"billing":{"max":${deep}}}}`);
-  const view = await firstValueFrom(
-    center.client({ overrideFile: '/override.json' }).config.document$('billing'),
-  );
-  expect(view.tree).toEqual({ max: 1 });
+  const views: unknown[] = [];
+  const { config } = center.client({ overrideFile: '/override.json' });
+  config.document$('billing').subscribe((view) => views.push(view));
+  await center.clock.advance(6_000);
+  expect(views).toEqual([]);
   expect(center.warnings[0]?.message).toContain('limit of 100 levels');
 });

@@ -98,7 +98,7 @@ export function runningRelease(
   };
 }
 
-type ReleasedLayers = StartupRelease & Partial<Pick<DocumentLayers, 'source'>>;
+type ReleasedLayers = StartupRelease & Partial<Pick<DocumentLayers, 'source' | 'pinnedBases'>>;
 
 export function keptRelease(inputs: ReleasedLayers | undefined): KeptRelease {
   return { ...identityOf(inputs?.release), ...basesOf(inputs, () => undefined) };
@@ -139,7 +139,8 @@ function basesOf(
     const loaded = inputs?.below.find((layer) => layer.name === name)?.release;
     const base = find(name);
     const absence = inputs?.source === 'cache' ? 'it is not in the cache' : 'it has no release';
-    const error = base === undefined ? undefined : (problemOf(base) ?? (loaded ? undefined : absence));
+    const problem = base === undefined ? undefined : (problemOf(base) ?? (loaded ? undefined : absence));
+    const error = inputs?.pinnedBases?.has(name) === true ? 'a pinned document replaces it' : problem;
     const isInherited = ({ origin }: Pick<WithheldPath, 'origin'>): boolean => origin === name;
     const inherited = { ...awaited(withheld.filter(isInherited)), ...outdated(reads.filter(isInherited)) };
     return [

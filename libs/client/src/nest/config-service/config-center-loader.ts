@@ -4,6 +4,7 @@ import { firstValueFrom, Subscription } from 'rxjs';
 import { ConfigUnavailableError } from '../../base/errors.js';
 import { type ConclaveClient } from '../../client.js';
 import { definitionOf } from '../../config/model/config-class.js';
+import { internal } from '../../config/model/config-options.js';
 import { namesOf } from '../../base/unknown-options.js';
 import { refsOf } from '../config/load-refs.js';
 import { type ConclaveModuleOptions } from '../module/options.js';
@@ -105,7 +106,7 @@ async function loadLayers(
 ): Promise<readonly LiveLayer[]> {
   // This client must not report, because the application's own client does.
   const all = await withProcessOptions(withUrlIdentity({ ...connection, report: false }), 'loader');
-  const client = clientOf(all);
+  const client = clientOf({ ...all, [internal]: { ...all[internal], isLoader: true } });
   const reading = new Subscription();
   try {
     const layers = namespaces.map((namespace) => new LiveLayer(client, namespace, all));

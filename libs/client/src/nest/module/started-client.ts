@@ -7,6 +7,7 @@ import { Stop } from '../../base/stop.js';
 import { checkOptionNames } from '../../base/unknown-options.js';
 import { type ClientOptions, type ConclaveClient, assembleClient } from '../../client.js';
 import { stepsOf } from '../../base/application-phase.js';
+import { internalsOf } from '../../config/config-internals.js';
 import { type ConfigOptions, internal, isUpManual } from '../../config/model/config-options.js';
 import { configNames } from '../../option-names.js';
 import { thisProcess } from '../../process/this-process.js';
@@ -79,6 +80,7 @@ async function start(
     await new FollowedNamespaces(connections.values, client, options).start(
       namespaceClassesOf(modules, options.name),
     );
+    await internalsOf(client.config)?.checkOverrideFile();
   } catch (error) {
     await connections.abandon();
     throw error;

@@ -31,7 +31,7 @@ export function admit(facts: Facts, state: State): readonly State[] {
     if (!facts.isRejected(namespace, followed)) return [followed];
     if (!facts.classesAccept(move.classes, namespace, move.to))
       return overrideKept(facts, state, namespace, followed);
-    const waits = [waitForClasses(facts, move, moves), waitForValidator(facts, state, moves)];
+    const waits = [waitForClasses(facts, move, moves), waitForValidator(facts, moves)];
     return [
       ...(waits.includes('must') ? [] : [{ ...followed, kept: move.to, alone: {} }]),
       ...(waits.every((wait) => wait === 'no') ? [] : overrideKept(facts, state, namespace, followed)),
@@ -85,17 +85,12 @@ export function waitFor(facts: Facts, move: Move, rejected: Move): Wait {
  * The validator gets all namespaces together, so one violation rejects every change. It need not get a document that
  * the classes keep out.
  */
-export function waitForValidator(facts: Facts, state: State, moves: readonly Move[]): Wait {
+export function waitForValidator(facts: Facts, moves: readonly Move[]): Wait {
   const violating = moves.filter(({ namespace, to }) => !facts.validatorAccepts(namespace, to));
   const isCandidate = (move: Move): boolean =>
     facts.classesAccept(move.classes, move.namespace, move.to) && waitForClasses(facts, move, moves) === 'no';
   if (violating.some(isCandidate)) return 'must';
-  return violating.length > 0 || !validatorAcceptsKept(facts, state) ? 'may' : 'no';
-}
-
-/** A start can fall back to a cache that the validator rejects. */
-function validatorAcceptsKept(facts: Facts, state: State): boolean {
-  return followedIn(state).every(([namespace, { kept }]) => facts.validatorAccepts(namespace, kept));
+  return violating.length > 0 ? 'may' : 'no';
 }
 
 /**

@@ -66,8 +66,8 @@ describe('an edit of the override file during a rejection', () => {
       setup: { classes: { x: 'a', y: 'b' }, dependents: ['a', 'b'], validator: 'async', restartOnly: 'none' },
       steps: [
         { ...start, host: 'nest', classes: ['y'] },
-        { kind: 'override', namespace: 'b', values: { v: -11 } },
         { ...start, up: 'manual', classes: ['y', 'x'] },
+        { kind: 'override', namespace: 'b', values: { v: -11 } },
         { kind: 'release', documents: { base: { baseId: 13, x: -13 } } },
         { kind: 'override', namespace: 'b', values: {} },
       ],

@@ -63,14 +63,15 @@ function request(context: Context, state: State): readonly Outcome[] {
     requested = withFollowed(requested, namespace, { classes: [], received, kept, alone: {} });
   }
   const moves = followedIn(requested).map(([namespace, followed]) => moveOf(facts, namespace, followed));
-  const forValidator = waitForValidator(facts, requested, moves);
+  const forValidator = waitForValidator(facts, moves);
   let outcomes: readonly Outcome[] = [requested];
   for (const move of moves.filter(({ namespace }) => added.includes(namespace))) {
     const { namespace, to } = move;
     const cached = cachedVersion(facts, state, namespace);
     // Without a cache, a namespace cannot wait for another one, because it would have no values.
     const forClasses = cached === undefined ? 'no' : waitForClasses(facts, move, moves);
-    const versions = choices(forValidator, [cached], choices(forClasses, [cached], [to]));
+    const fallback = validFallback(facts, state, namespace);
+    const versions = choices(forValidator, [fallback], choices(forClasses, [fallback], [to]));
     const startWith = (outcome: Outcome, kept: Version | undefined): readonly Outcome[] => {
       const followed = outcome?.followed[namespace];
       if (outcome === undefined || followed === undefined || kept === undefined) return [undefined];
@@ -93,7 +94,7 @@ function addClass(context: Context, state: State, name: ClassName): readonly Out
 
   const alone = (version: Version): State =>
     withFollowed(state, namespace, { ...followed, alone: { ...followed.alone, [name]: version } });
-  const cached = cachedVersion(facts, state, namespace);
+  const cached = validFallback(facts, state, namespace);
   const newest = facts.version(namespace, followed.received);
   // The class may be the only one that accepts the newest release.
   const ahead = accepts(newest) && facts.validatorAccepts(namespace, newest) ? [alone(newest)] : [];
@@ -111,7 +112,7 @@ function mayReturn({ added, isUp }: Context, namespace: Namespace): boolean {
 }
 
 /** The other namespace returns to the cache too, if it has applied a part of the rejected release. */
-function returnOther(context: Context, state: State, rejected: Move): readonly State[] {
+function returnOther(context: Context, state: State, rejected: Move): readonly Outcome[] {
   const { facts } = context;
   const [namespace, other] = followedIn(state).find(([name]) => name !== rejected.namespace) ?? [];
   if (namespace === undefined || other === undefined || !mayReturn(context, namespace)) return [state];
@@ -122,7 +123,8 @@ function returnOther(context: Context, state: State, rejected: Move): readonly S
   const isSameRelease = (['own', 'base'] as const)
     .filter((layer) => other.kept[layer] !== cached[layer])
     .some((layer) => [rejected.to.own, rejected.to.base].includes(other.kept[layer]));
-  const returned = withFollowed(state, namespace, returnedTo(other, cached));
+  const returned =
+    validFallback(facts, state, namespace) && withFollowed(state, namespace, returnedTo(other, cached));
   return choices(wait === 'must' && !isSameRelease ? 'may' : wait, [returned], [state]);
 }
 
@@ -147,6 +149,12 @@ function withStartupValues(facts: Facts, state: State): State {
 function cachedVersion(facts: Facts, state: State, namespace: Namespace): Version | undefined {
   const layers = facts.layersIn(state.loaded, namespace);
   return layers && facts.version(namespace, layers);
+}
+
+/** A fallback passes the same validator as a release. */
+function validFallback(facts: Facts, state: State, namespace: Namespace): Version | undefined {
+  const cached = cachedVersion(facts, state, namespace);
+  return cached && facts.validatorAccepts(namespace, cached) ? cached : undefined;
 }
 
 function choices<T>(wait: Wait, waiting: readonly T[], proceeding: readonly T[]): readonly T[] {
