@@ -61,10 +61,6 @@ describe.skipIf(!hasProgram('redis-server'))('an application behaves as without 
       for (const { exported } of [baseline, run])
         expect.soft(exported, 'exports spans').toContain(servingSpan);
     expect.soft(run.output, 'finds every private part').not.toContain('private-part-changed');
-    if (shape.lazyModule && ending.stop) {
-      const warnings = run.output.match(/WARN.*/g) ?? [];
-      expect.soft(warnings.join('\n'), 'warns of a lazy handler').toContain('ReportsService');
-    }
   });
 
   it.for([

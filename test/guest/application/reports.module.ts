@@ -17,7 +17,7 @@ export class ReportsService {
     await work.query();
   }
 
-  /** A lazy module cannot have handlers, so the SDK must warn of this one. */
+  /** Nest calls no hooks in a lazy module, so the SDK starts and stops this handler itself. */
   @OnChange('reports')
   onChange(): void {}
 }

@@ -2,15 +2,15 @@ import { existsSync, readFileSync } from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { findExampleFile } from '../process/example-file.js';
 
-const warning =
-  "conclave: warning: the imports after '@conclave/client/register' do not wait for it, and one has read process.env without the released values; start the application with node --import @conclave/client/register\n";
+const failure =
+  "conclave: the application was not started: the imports after '@conclave/client/register' do not wait for it, and one has read process.env without the released values; start the application with node --import @conclave/client/register\n";
 
 /**
- * Warns if a module reads variables before the preload has set them. When an `import` statement loads the preload,
+ * Ends the process if a module reads variables before the preload has set them. When an `import` statement loads the preload,
  * Node evaluates the following imports at its first `await`, before any microtask. With `--import`, in a bundle and
- * before a dynamic import, nothing runs in between. The warning is synchronous, because that module may throw.
+ * before a dynamic import, nothing runs in between. It exits at once, because that module would run on local values.
  */
-export function warnOfEarlyReads(): void {
+export function exitAtEarlyRead(): void {
   const environment = process.env;
   if (!environment['CONCLAVE_URL']) return;
   const mayBeReleased = releasedNames(environment['CONCLAVE_URL']);
@@ -18,7 +18,8 @@ export function warnOfEarlyReads(): void {
   const read = (name?: string | symbol): NodeJS.ProcessEnv => {
     if (isWatching && typeof name !== 'symbol' && (name === undefined || mayBeReleased(name))) {
       isWatching = false;
-      process.stderr.write(warning);
+      process.stderr.write(failure);
+      process.exit(1);
     }
     return environment;
   };

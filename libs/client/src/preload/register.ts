@@ -2,7 +2,7 @@
 import { isMainThread, workerData } from 'node:worker_threads';
 import { ignoreUrl, removeInherited } from '../process/marks.js';
 import { processFacts, roleOf } from '../process/process-role.js';
-import { warnOfEarlyReads } from './early-reads.js';
+import { exitAtEarlyRead } from './early-reads.js';
 import { hasPreloadFlag, keepRequireHooks, pinSpecifier } from './node-flags.js';
 import { enterPm2Worker } from './pm2.js';
 import { type ThreadData } from './thread.js';
@@ -22,7 +22,7 @@ if (isMainThread) {
       facts.script === '' || process.execArgv.some((flag) => /^(-p?e|-p|--eval|--print)(=|$)/.test(flag));
     // Launchers and tests do not wait for the SDK to load.
     const loading = import('./preload.js');
-    if (!hasPreloadFlag()) warnOfEarlyReads();
+    if (!hasPreloadFlag()) exitAtEarlyRead();
     await (await loading).preload({ role, isInline, pm2 });
   } else if (process.env['CONCLAVE_RUN_INSTANCE'] !== undefined) {
     const environment = { ...process.env, CONCLAVE_PRELOAD: undefined };

@@ -215,7 +215,7 @@ describe('jobs and elections', () => {
     async flush(): Promise<void> {}
   }
 
-  it('cause one warning for an election in a lazy module, where locks work', async () => {
+  it('begin with the load of a lazy module, where locks work too', async () => {
     class Outbox {
       @LeaderOnly('outbox', { onFollower: 'skip' })
       async flush(): Promise<void> {}
@@ -224,10 +224,19 @@ describe('jobs and elections', () => {
     const Lazy = moduleOf({ providers: [Outbox, Orders] });
     await loader.load(() => Lazy);
     expect(await (await loader.load(() => Lazy)).get(Orders).work()).toContain('orders');
-    const warned = world.logs.lines.flatMap(
-      (line) => /(\S+) is in a lazy module.*move Outbox/.exec(line)?.[1] ?? [],
+    await world.clock.settle();
+    expect(await world.client().elections.election('outbox').candidates()).toHaveLength(1);
+  });
+
+  it('fail the load of a lazy module that has a handler for them', async () => {
+    class Outbox {
+      @OnElected('outbox')
+      begin(): void {}
+    }
+    const loader = (await world.start({})).get(LazyModuleLoader);
+    await expect(loader.load(() => moduleOf({ providers: [Outbox] }))).rejects.toThrow(
+      'Outbox.begin is in a lazy module',
     );
-    expect(warned).toEqual(['Outbox.flush']);
   });
 
   it.each([

@@ -26,7 +26,6 @@ export function declareAtStartup(
 
 registerFeature<readonly Declaration[]>({
   key,
-  worksLazily: true,
   bind: ({ metadata, connections, instance, methodName }) =>
     declareAll(metadata, connections, `${instance.constructor.name}.${methodName}`),
   bindPerRequest: declareAll,

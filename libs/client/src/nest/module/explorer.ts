@@ -5,7 +5,6 @@ import { lazyModulesOf } from '../methods/lazy-modules.js';
 import { checkMethods } from '../methods/method-checks.js';
 import { bindInstance } from './application-registry.js';
 import { type Connections } from './connections.js';
-import { logger } from './logger.js';
 import { instancesOf, type ProviderWrapper as Wrapper, wrappersOf } from './registrations.js';
 import { bindScopedInstances, releaseSingletons } from './scoped-instances.js';
 
@@ -24,7 +23,7 @@ export interface FeatureTarget<M = unknown> {
 /** Handles the methods that carry a certain metadata key. */
 export interface Feature<M = unknown> {
   readonly key: symbol;
-  /** Called once for each method before any hook. An error fails the start. */
+  /** Called once for each method, before any hook or when its lazy module is loaded. An error fails the start or the load. */
   bind(target: FeatureTarget<M>): void;
   /** Called instead of `bind` for a class that Nest instantiates for each request. @param method `Class.method`. */
   bindPerRequest?(metadata: M, connections: Connections, method: string): void;
@@ -33,8 +32,6 @@ export interface Feature<M = unknown> {
    * instantiates for each request.
    */
   readonly onlyStatic?: string;
-  /** True if it also works in a module that is loaded after the start. */
-  readonly worksLazily?: boolean;
 }
 
 /**
@@ -55,7 +52,6 @@ function features(): Map<symbol, Feature> {
 /** Finds the instances of the application, and their methods with the SDK's decorators. */
 export class ConclaveExplorer {
   private readonly seen = new WeakSet<object>();
-  private readonly warned = new Set<string>();
   private startupModules = new Set<unknown>();
 
   constructor(
@@ -70,10 +66,7 @@ export class ConclaveExplorer {
     this.startupModules = new Set(this.modules.values());
     releaseSingletons(wrappersOf(this.modules));
     checkMethods(this.wrappers(), { isLazy: false });
-    for (const wrapper of this.wrappers()) {
-      if (!wrapper.isDependencyTreeStatic()) this.bindPerRequest(wrapper);
-      else for (const [feature, target] of this.newTargets(wrapper)) feature.bind(target);
-    }
+    for (const wrapper of this.wrappers()) this.bindProvider(wrapper);
     const { lifecycle, values } = this.connections;
     const { readers } = values.variables;
     const instances = new Set(
@@ -94,20 +87,12 @@ export class ConclaveExplorer {
     });
     bindScopedInstances(lazy, this.connections);
     releaseSingletons(lazy);
-    for (const [feature, target] of lazy.flatMap((wrapper) => this.newTargets(wrapper))) {
-      if (feature.worksLazily === true) feature.bind(target);
-      else this.warnOfLazy(target);
-    }
+    for (const wrapper of lazy) this.bindProvider(wrapper);
   }
 
-  private warnOfLazy({ instance, methodName }: FeatureTarget): void {
-    const { name } = instance.constructor;
-    const title = `${name}.${methodName}`;
-    if (this.warned.has(title)) return;
-    this.warned.add(title);
-    logger.warn(
-      `${title} is in a lazy module, for which Nest calls no hooks, so its handler or election has not been started; move ${name} to a module that is imported at startup`,
-    );
+  private bindProvider(wrapper: Wrapper): void {
+    if (!wrapper.isDependencyTreeStatic()) this.bindPerRequest(wrapper);
+    else for (const [feature, target] of this.newTargets(wrapper)) feature.bind(target);
   }
 
   private wrappers(): readonly Wrapper[] {
