@@ -23,7 +23,7 @@ beforeEach(() => {
 });
 
 it('a release replaces the variables of --env-file, but not those of the environment', async () => {
-  await fixture.publish({ env: 'dev', app: 'shop', namespace: 'env' }, 'HOST=released\nPORT=2');
+  await fixture.publish({ env: 'dev', app: 'shop', namespace: 'env' }, 'HOST=released', 'PORT=2');
   const words = ['--env-file=local.env', ...preload, 'print.mjs'];
   expect(await jsonOfNode(folder, words, { CONCLAVE_URL: url, PORT: '3' })).toEqual([
     'released',

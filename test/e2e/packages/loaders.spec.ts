@@ -131,18 +131,12 @@ describe.for(nodes)('the packed SDK on %s', (node) => {
     expect(await app.start(words, { CONCLAVE_START_TIMEOUT: '100ms' }).json()).toEqual({ mode: 'first' });
   });
 
-  it('warns of an imported preload only if the next imports run too early', async () => {
+  it('fails with an imported preload only if the next imports run too early', async () => {
     const app = await application();
-    const results = [];
-    for (const file of ['static.mjs', 'dynamic.mjs', bundle(app, 'static.mjs')]) {
-      const command = await app.start([node, file], patient).exits(0);
-      results.push([await command.json(), command.output.includes('node --import')]);
-    }
-    expect(results).toEqual([
-      [{ mode: 'unset' }, true],
-      [{ mode: 'first' }, false],
-      [{ mode: 'first' }, false],
-    ]);
+    const early = await app.start([node, 'static.mjs'], patient).exits(1);
+    expect([early.stdout, early.output]).toEqual(['', expect.stringContaining('node --import')]);
+    for (const file of ['dynamic.mjs', bundle(app, 'static.mjs')])
+      expect(await (await app.start([node, file], patient).exits(0)).json()).toEqual({ mode: 'first' });
   });
 
   // These rows install from the npm registry.

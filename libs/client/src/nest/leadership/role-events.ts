@@ -1,6 +1,7 @@
 import { InvalidArgumentError, type LossReason } from '../../base/errors.js';
 import { type Leadership } from '../../concurrency/elections/leadership.js';
 import { namesOf } from '../../base/unknown-options.js';
+import { registerMethodCheck } from '../methods/method-checks.js';
 import { addToMethod, asMethodOf } from '../methods/wrapped-method.js';
 import { registerFeature } from '../module/explorer.js';
 import { applicationOf } from '../shutdown/application.js';
@@ -88,6 +89,13 @@ export function OnElected(election: string, options: RoleEventOptions = {}): Han
 export function OnDeposed(election: string, options: RoleEventOptions = {}): HandlerDecorator<Deposition> {
   return handler('@OnDeposed', 'deposed', election, options);
 }
+
+registerMethodCheck(key, ({ title, isLazy }) => {
+  if (isLazy)
+    throw new InvalidArgumentError(
+      `${title} is in a lazy module, so it could miss a term that has already begun; move its class to a module that is imported at startup`,
+    );
+});
 
 registerFeature<readonly Handler[]>({
   key,
