@@ -296,11 +296,11 @@ describe('direct releases', () => {
       ],
     });
   const rolledBack = release('failing', 4, 'old', 'failed', 'fails');
-  const warned = release('rejecting', 0, 'new', 'untested', 'warns');
+  const kept = release('rejecting', 4, 'new', 'failed', 'fails');
   const harmless = release('harmless', 0, 'new', 'working');
   const [serverError, denied] = [request('b', 500), request('b', 401)];
   const failed = 'a request failed';
-  const unwarned = 'a wrong value got no warning';
+  const passed = 'a wrong value did not fail its release';
   check([
     ['server errors that are rolled back', rolledBack(serverError, request('a', 500, 295))],
     [
@@ -326,30 +326,30 @@ describe('direct releases', () => {
       'a wrong value was not tested, because it caused no server error',
     ],
     ['a bad gateway that is rolled back', rolledBack(request('b', 502))],
-    ['client errors with a warning', warned(denied)],
-    ['slower requests with a warning', warned(request('b', 200, 150, 31))],
+    ['client errors that fail a release', kept(denied)],
+    ['slower requests that fail a release', kept(request('b', 200, 150, 31))],
     [
       'slower requests while another pod awaits its restart',
-      warned(request('b', 200, 150, 31), request('c', 200), request('c', 200), {
+      kept(request('b', 200, 150, 31), request('c', 200), request('c', 200), {
         ...sighting('c'),
         endedAt: 190,
       }),
     ],
     [
       'a wrong value without an effect',
-      warned(request('b', 200, 150, 30)),
+      kept(request('b', 200, 150, 30)),
       'a wrong value was not tested, because it harmed no request',
     ],
-    ['client errors without a warning', release('rejecting', 0, 'new', 'untested')(denied), unwarned],
+    ['client errors without a finding', release('rejecting', 0, 'new', 'untested')(denied), passed],
     [
-      'client errors in a working release',
-      release('rejecting', 0, 'new', 'working', 'warns')(denied),
-      unwarned,
+      'client errors with only a warning',
+      release('rejecting', 0, 'new', 'untested', 'warns')(denied),
+      passed,
     ],
     [
       'client errors that are rolled back',
       release('rejecting', 4, 'old', 'failed', 'fails')(denied),
-      'a value without server errors failed or was rolled back',
+      'a value without server errors was rolled back',
     ],
     ['a harmless value that stays', harmless()],
     ['a failure with a harmless value', harmless(denied), failed],

@@ -25,8 +25,8 @@ function problemOfWrongValue(
     return 'a wrong value was not tested, because it caused no server error';
   if (causesServerErrors)
     return problemOf(release) ?? (effects.includes('fails') ? undefined : 'a verdict missed server errors');
-  if (status !== 0 || current !== value) return 'a value without server errors failed or was rolled back';
-  return reported.state === 'untested' && effects.includes('warns')
+  if (current !== value) return 'a value without server errors was rolled back';
+  return status === 4 && reported.state === 'failed' && effects.includes('fails')
     ? undefined
-    : 'a wrong value got no warning';
+    : 'a wrong value did not fail its release';
 }

@@ -79,10 +79,9 @@ export class Operator {
     return verdict;
   }
 
-  /** Uses the policy of a production environment, and returns the rollout's ID. */
+  /** Returns the rollout's ID. */
   async startRollout(key: RolloutVariable, value: string): Promise<string> {
     const { center } = this;
-    await center.changeEnvPolicy(namespace.env, { rollbackOnFailure: false, pauseOnWorseRequests: true });
     await center.editDraft(namespace, { set: { [key]: value } });
     await this.succeed(`config release shop/env ${rolloutPlan}`);
     return (await center.rollouts.list(namespace.env))[0].id;

@@ -17,7 +17,7 @@ const harmful = 9;
 
 /** Releases `retry.max: 3`, and starts three instances. Returns a function that reads their values. */
 async function startFleet(center: CenterClient, connect: (config: { app: string }) => ConclaveClient) {
-  await center.createEnv({ name: 'prod' });
+  await center.createEnv({ name: 'prod', isProduction: false });
   await center.createApp({ name: 'shop' });
   await center.createNamespace('shop', { name: 'billing' });
   await center.editDraft(billing, { set: { 'retry.max': 3 } });

@@ -110,7 +110,7 @@ describe('a secret that is encrypted from its first write', () => {
     await anybody.createAdministrator({ password });
     await anybody.enableAuthentication();
     center = new CenterClient({ url: member.url, author, user, fetch: recorded });
-    for (const name of ['dev', 'prod']) await center.createEnv({ name });
+    for (const name of ['dev', 'prod']) await center.createEnv({ name, isProduction: false });
     await center.createApp({ name: 'shop' });
     await center.createNamespace('shop', { name: 'billing' });
     const { token } = await center.createAppToken({ env: 'prod', app: 'shop', rights: [] });
@@ -278,7 +278,7 @@ it.runIf(hasProgram('etcd'))(
       await etcd.remove();
     });
     const center = new CenterClient({ url: standalone.url, author });
-    await center.createEnv({ name: 'prod' });
+    await center.createEnv({ name: 'prod', isProduction: false });
     await center.createApp({ name: 'shop' });
     await center.createNamespace('shop', { name: 'billing' });
     const set = () => center.secrets.set(prod, [{ path: 'db.password', value: first }]);

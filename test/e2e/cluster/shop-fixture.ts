@@ -64,7 +64,7 @@ export async function releaseFirst(
   center: CenterClient,
   set: Record<string, string | number> = { mode: 'good' },
 ): Promise<void> {
-  await center.createEnv({ name: env });
+  await center.createEnv({ name: env, isProduction: false });
   await center.createApp({ name: 'shop' });
   await center.createNamespace('shop', { name: 'billing' });
   await center.editDraft(billing, { set });

@@ -71,7 +71,7 @@ export function verdicts(commit: string): void {
     await center.changeEnvPolicy(env, { rollbackOnFailure: true });
     await expectOneRollback(conclaveProgram, older, wait);
     await expectOneRollback(previous, member, wait);
-    await expect.poll(() => conclusions(center), patience).toBe(4);
+    await expect.poll(() => conclusions(center), patience).toBe(5);
   });
 
   it('does not advise revoking with its CLI while a secret of its SDK is untested or baking', async () => {
@@ -151,10 +151,31 @@ async function expectRollbackAfterUpgrade(commit: string): Promise<void> {
   await expect.poll(() => conclusions(center), patience).toBe(1);
 }
 
+/** The release's CLI and center know no failure that may be intended, and must still not take it for a success. */
+async function expectIntendedFailureToShow(commit: string): Promise<void> {
+  const { member, center } = await startWithFirstRelease();
+  const previous = releasedProgram(commit);
+  let status = 200;
+  const { config } = await startInstance(member, { config: servingRequests(() => status) });
+  config.document$('billing').subscribe(({ tree }) => (status = tree['size'] === 2 ? 401 : 200));
+  await untilApplied(center, 1);
+  await center.editDraft(billing, { set: { size: 2 } });
+  expect(await expectExit(4, previous, member, `${waitAndRollBack} --bake 3s`)).toContain('verdict: failed');
+  expect(await center.verdict(billing)).toMatchObject({ state: 'failed', mayBeIntended: true });
+
+  await switchWithCenter(previous, [member]);
+  expect(await expectExit(4, previous, member, 'verdict shop/billing')).toContain('got a 4xx response');
+  expect(await center.progress(billing)).toMatchObject({ release: '2', hasObservedFailure: true });
+}
+
 export function continuedBakes(commit: string): void {
-  it('continues a bake after a downgrade, and rolls back its baking release after an upgrade', async () => {
-    // Both mostly wait, so they run at the same time.
-    await Promise.all([expectBakeAfterDowngrade(commit), expectRollbackAfterUpgrade(commit)]);
+  it('continues a bake after a downgrade, rolls back its baking release after an upgrade, and shows a newer kind of failure', async () => {
+    // They mostly wait, so they run at the same time.
+    await Promise.all([
+      expectBakeAfterDowngrade(commit),
+      expectRollbackAfterUpgrade(commit),
+      expectIntendedFailureToShow(commit),
+    ]);
   });
 
   it('keeps the watch of a restart-only value after a downgrade', async () => {
@@ -174,7 +195,7 @@ export function continuedBakes(commit: string): void {
     await expect
       .poll(() => center.verdict(billing), patience)
       .toMatchObject({ state: 'untested', laterFailure: { firstRun: {} } });
-    expect([await historyOf(center), await conclusions(center)]).toEqual([['1', '2'], 1]);
+    expect([await historyOf(center), await conclusions(center)]).toEqual([['1', '2'], 2]);
   });
 }
 

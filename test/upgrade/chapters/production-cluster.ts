@@ -200,7 +200,7 @@ export function productionCluster(commit: string): void {
       await person.approvals.approve(changes.request);
       const { code, stderr } = await fixture.cli(
         'shop-releaser',
-        ...['config', 'release', 'shop/main', '--env=prod', '--wait=100%'],
+        ...['config', 'release', 'shop/main', '--env=prod', '--wait=100%', '--bake=1s'],
       );
       expect(code, stderr).toBe(0);
       expect(worker.config.value).toEqual({ max: 4, level: 'info', db: 'shop-prod-db-password' });

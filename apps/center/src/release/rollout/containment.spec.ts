@@ -257,19 +257,18 @@ describe('the changes of an automatic abort', () => {
     });
   });
 
+  it('stay withheld when a user aborts another rollout of them', async () => {
+    await aborted();
+    const rollout = await world.whileTimePasses(
+      world.any.rollouts.start(ann, { env, documents: [billing], plan }),
+    );
+    await world.any.rollouts.abort(ann, rollout);
+    await expect(release()).rejects.toMatchObject({ reason: 'aborted-changes' });
+  });
+
   it.each<[string, () => Promise<unknown>]>([
     ['sets them again', () => world.release({ version: 2 }, [billing])],
     ['includes them', () => release({ includeAborted: true })],
-    [
-      'aborts another rollout of them',
-      async () => {
-        const rollout = await world.whileTimePasses(
-          world.any.rollouts.start(ann, { env, documents: [billing], plan }),
-        );
-        await world.any.rollouts.abort(ann, rollout);
-        return release();
-      },
-    ],
   ])('are released when a user %s', async (_, decide) => {
     await aborted();
     await decide();
