@@ -33,7 +33,7 @@ export function verdictStories(ui: ProductionConsole): void {
     await ui.role('region', 'dev').getByLabel('Roll back failed releases').click();
     await expect
       .poll(() => root.envPolicy('dev'))
-      .toEqual({ rollbackOnFailure: true, pauseOnWorseRequests: false });
+      .toEqual({ rollbackOnFailure: true, pauseOnWorseRequests: true });
 
     await compose(7);
     await ui.button(/Release to/).click();

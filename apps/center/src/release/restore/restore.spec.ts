@@ -304,6 +304,24 @@ describe('an emergency restore', () => {
     message: expect.stringContaining(text) as string,
   });
 
+  it('is blocked by a rejection only where preflight is enforced, unlike another restore', async () => {
+    await world.publish('shop/main', 'retries: 5\n');
+    const { client } = await world.instance('shop', 'main', {});
+    client.config.addValidator((_, { purpose }) => (purpose === 'preflight' ? ['too few retries'] : []));
+    const rejected = { reason: 'preflight-rejected' };
+    const enforce = (enforcePreflight: boolean) =>
+      world.center.catalogue.changeEnv(root, env, { enforcePreflight });
+    await expect(world.restore(good)).rejects.toMatchObject(rejected);
+    await world.protect(true);
+    await enforce(true);
+    await expect(world.restore(good, emergency)).rejects.toMatchObject(rejected);
+    await enforce(false);
+    expect(await world.restore(good, emergency)).toMatchObject({
+      revision: expect.any(String) as string,
+      preflight: { state: 'rejected', isBlocked: false },
+    });
+  });
+
   it('needs the permission of root, and stays listed until a second releaser reviews it', async () => {
     await world.publish('platform/pub', 'pool: 1\n');
     await world.protect();
