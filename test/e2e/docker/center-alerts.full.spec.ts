@@ -79,7 +79,7 @@ async function causeFaults(cluster: ClusterFixture): Promise<void> {
   const receiver = await WebhookReceiver.start();
   onTestFinished(() => receiver.close());
   receiver.response = 500;
-  await center.createEnv({ name: env });
+  await center.createEnv({ name: env, isProduction: false });
   await center.webhooks.create({ name: 'private-hook', url: receiver.url });
   const [unhealthy, rejecting, failed, stalled] = await Promise.all(
     Object.entries({ unhealthy: 9, rejecting: 11, failed: 11, stalled: 4 }).map(([name, max]) =>

@@ -45,6 +45,8 @@ export async function fillReleases(fixture: CenterFixture, signal: AbortSignal):
   setMaxListeners(instancesPerApp * Object.keys(examples).length, signal);
   const center = new CenterClient({ url: fixture.url, author: { kind: 'person', name: 'Li' } });
   await center.createEnv({ name: liveEnv, isProduction: true });
+  // One example shows a failed release that stays current.
+  await center.changeEnvPolicy(liveEnv, { rollbackOnFailure: false });
   for (const app of Object.keys(examples)) {
     await center.createApp({ name: app });
     await center.createNamespace(app, { name: 'main' });

@@ -67,7 +67,14 @@ export async function fillExample(fixture: CenterFixture): Promise<void> {
   const billing = { env: 'prod', app: 'shop', namespace: 'billing' };
   await li.editDraft(billing, { set: { 'retry.max': 5 }, remove: ['invoice.due'] });
   const comment = 'More retries for the new payment provider, which answers late in the evening';
-  await li.release({ env: 'prod', documents: [{ app: 'shop', namespace: 'billing' }], comment });
+  const reason = 'the last pod has an old build';
+  await li.release({
+    env: 'prod',
+    documents: [{ app: 'shop', namespace: 'billing' }],
+    comment,
+    preflight: { override: reason },
+    skipRollback: reason,
+  });
   await ann.editDraft(billing, { set: { 'retry.backoff': '500ms', 'invoice.due': 14 } });
   await ann.editDraft({ ...billing, namespace: 'mail' }, { set: { 'smtp.host': 'mail-2.internal' } });
 }
