@@ -141,13 +141,15 @@ describe.each(databases)('search and audit on %s', (kind) => {
     expect((await center.audit.find(ann, { namespace: 'limits', action: 'released' })).entries).toHaveLength(
       1,
     );
-    const first = await center.audit.find(ann, { limit: 2 });
-    expect(first).toMatchObject({ hasMore: true, entries: [{ by: li.actor }, { action: 'released' }] });
-    const rest = await center.audit.find(ann, { before: first.entries[1]!.id });
-    expect(rest.entries).toHaveLength(5);
+    // Verdicts are audited too, at any time after their release.
+    const action = 'released';
+    const first = await center.audit.find(ann, { action, limit: 2 });
+    expect(first).toMatchObject({ hasMore: true, entries: [{ by: li.actor }, { by: ann.actor }] });
+    const rest = await center.audit.find(ann, { action, before: first.entries[1]!.id });
+    expect(rest.entries).toHaveLength(1);
     const { at } = first.entries[0]!;
-    expect((await center.audit.find(ann, { since: at })).entries).toHaveLength(1);
-    expect((await center.audit.find(ann, { until: at })).entries).toHaveLength(6);
+    expect((await center.audit.find(ann, { action, since: at })).entries).toHaveLength(1);
+    expect((await center.audit.find(ann, { action, until: at })).entries).toHaveLength(2);
   });
 
   it('goes on where it was, and is made anew with the same answers', async () => {

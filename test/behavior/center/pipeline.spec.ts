@@ -151,7 +151,12 @@ describe('--rollback-on-failure', () => {
     await set('race', 'billing', 2);
     const waiting = config('release race/billing --wait 100% --rollback-on-failure');
     await expect.poll(() => current('race')).toBe('release 2, max: 2');
-    await publish('race', 'billing', 50);
+    await set('race', 'billing', 50);
+    await center.release({
+      env,
+      documents: [{ app: 'race', namespace: 'billing' }],
+      preflight: { override: 'test' },
+    });
     const { code, stdout } = await waiting;
     expect([code, stdout.toString()]).toEqual([4, expect.stringContaining('not rolled back')]);
     expect(await current('race')).toBe('release 3, max: 50');

@@ -106,3 +106,74 @@ it('does not say that nothing has failed when only unsupported instances run', a
     expect.stringContaining('untested: only unsupported instances run'),
   ]);
 });
+
+describe('an untested verdict', () => {
+  const evidence = { state: 'untested', cause: 'unchecked' } as const;
+  const [pending, untested] = [verdictOf('pending', evidence), verdictOf('untested', evidence)];
+  const notExercised = (instances: number) => ({ notExercised: { instances, causes: ['unchecked'] } });
+
+  it('prints no line twice', async () => {
+    const lines = await output([pending, pending, untested], notExercised(2));
+    expect(lines).toEqual([...new Set(lines)]);
+    expect(lines.at(-1)).toContain('nothing has exercised the new values');
+  });
+
+  it('does not contradict counts that are newer', async () => {
+    expect((await output([untested], notExercised(1))).at(-1)).toContain('only after the verdict');
+  });
+});
+
+describe('a working verdict', () => {
+  const working = verdictOf('working', { state: 'working', checks: { 'health-check': 1 } });
+  const death = { ...pods, cause: 'crashed', count: 1, instances: ['c'] } as const;
+
+  it('is awaited through a bake that is longer than the default timeout', async () => {
+    const baking = Array.from({ length: 24 }, (_, poll): Verdict => ({
+      ...working,
+      state: 'pending',
+      observedMs: 10_000 * poll,
+      bake: { ms: 240_000, bakedMs: 10_000 * poll },
+    }));
+    expect(await output([...baking, working])).toEqual([
+      'waiting: applied, baked 0s of 4m',
+      'shop/env: applied 2 of 2',
+      'verdict: working: no errors seen in 1 health check',
+    ]);
+  });
+
+  it.each([
+    ['only unsupported instances', { applied: 0, unknown: 1 }, 4],
+    ['supported and unsupported instances', { applied: 1, unknown: 1 }, 0],
+    ['no instance', { applied: 0 }, 0],
+  ])('needs a confirmation if any instance reads the release: %s', async (_, live, expected) => {
+    const untested = { ...working, state: 'untested', documents: [{ ...release, evidence: [] }] } as const;
+    expect((await follow([untested], live)).code).toBe(expected);
+  });
+
+  it('warns of a tolerated death', async () => {
+    const evidence = [...working.documents[0]!.evidence, { ...death, state: 'untested' } as const];
+    const { lines, code } = await follow([{ ...working, documents: [{ ...release, evidence }] }]);
+    expect([code, lines[1]]).toEqual([0, expect.stringContaining('warning: 1 instance died (c)')]);
+  });
+
+  it.each<[string, Partial<Verdict>, Partial<Progress>]>([
+    [
+      '1 instance died (c)',
+      { laterFailure: { at: 1, evidence: [{ ...death, state: 'failed' }], findings: [] } },
+      {},
+    ],
+    [
+      'after a rollback, restart them again',
+      { laterFailure: { at: 1, evidence: [], findings: [], firstRun: { startedWith: [] } } },
+      {},
+    ],
+    ['2 starts with release 11', {}, { failedStarts: 2 }],
+  ])('exits with 4 after a later failure: %s', async (text, later, live) => {
+    const { lines, code } = await follow([{ ...working, ...later }], live);
+    expect([code, ...lines.slice(-2)]).toEqual([
+      4,
+      expect.stringContaining(text),
+      expect.stringContaining('--if-current 11'),
+    ]);
+  });
+});
