@@ -50,8 +50,8 @@ const configDirections: readonly Direction[] = [
     packages: configPackages,
   }));
 
-const concurrencyBase = sdkFolders('base', 'kv', 'lease', 'watch');
-const concurrencyPackages = [model, 'rxjs', 'node:async_hooks', 'node:stream', 'node:util', buffer];
+const concurrencyBase = sdkFolders('base', 'kv', 'lease', 'watch', 'lazy-results');
+const concurrencyPackages = [model, 'rxjs', 'node:async_hooks', 'node:util', buffer];
 
 /** Each folder of `concurrency/` may import from those before it. */
 const concurrencyDirections: readonly Direction[] = ['fencing', 'claims', 'locks', 'elections']
@@ -100,6 +100,11 @@ const sdkDirections: readonly Direction[] = [
     mayImport: sdkFolders('base', 'cache', 'kv'),
     packages: [protocol, 'rxjs', buffer],
   },
+  {
+    folder: `${sdk}/lazy-results`,
+    mayImport: sdkFolders('base'),
+    packages: ['rxjs', 'node:net', 'node:stream', 'node:util'],
+  },
   { folder: `${sdk}/concurrency`, mayImport: concurrencyBase, packages: concurrencyPackages },
   ...concurrencyDirections,
   {
@@ -130,6 +135,7 @@ const sdkDirections: readonly Direction[] = [
       'lease',
       'config',
       'pools',
+      'lazy-results',
       'concurrency',
       'services',
       'client.ts',
@@ -137,7 +143,16 @@ const sdkDirections: readonly Direction[] = [
       'url-options.ts',
       'index.ts',
     ),
-    packages: [model, 'rxjs', '@nestjs/', 'node:http', 'node:module', 'node:net', 'node:util'],
+    packages: [
+      model,
+      'rxjs',
+      '@nestjs/',
+      'node:async_hooks',
+      'node:http',
+      'node:module',
+      'node:net',
+      'node:util',
+    ],
   },
   {
     folder: `${sdk}/testing`,

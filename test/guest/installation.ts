@@ -10,7 +10,7 @@ import { choices, type Shape } from './choices.js';
 
 const sources = join(repositoryRoot, 'test/guest');
 
-const compilerOptions = {
+export const compilerOptions = {
   module: 'nodenext',
   target: 'ES2023',
   strict: true,
@@ -48,15 +48,20 @@ function lockNewestNest(project: string): void {
   process.stdout.write(`The newest @nestjs/core is ${packages['node_modules/@nestjs/core'].version}.\n`);
 }
 
+/** Installs the locked packages of a project, and the packed SDK. */
+export function installWithSdk(packed: PackedPackages, project: string): void {
+  withLinkedPackages(project, () => npmInstall(project, '--omit=optional', '--prefer-offline'));
+  const sdk = process.env['CONCLAVE_GUEST_SDK'] ?? packed.tarball('client');
+  unpack(sdk, join(project, 'node_modules/@conclave/client'));
+}
+
 /** Installs one Nest version with the packed SDK, and compiles the application in each module format. */
 export function install(packed: PackedPackages, nest: Shape['nest']): void {
   const project = packed.emptyFolder(`nest-${nest}`);
   cpSync(join(sources, `packages/nest-${nest}`), project, { recursive: true });
   if (process.env['CONCLAVE_GUEST_NEWEST'] === '1' && nest === Math.max(...choices.nest))
     lockNewestNest(project);
-  withLinkedPackages(project, () => npmInstall(project, '--omit=optional', '--prefer-offline'));
-  const sdk = process.env['CONCLAVE_GUEST_SDK'] ?? packed.tarball('client');
-  unpack(sdk, join(project, 'node_modules/@conclave/client'));
+  installWithSdk(packed, project);
   for (const format of choices.format) {
     const folder = folderOf(packed, { nest, format });
     for (const name of ['application', 'choices.ts', 'protocol.ts'])

@@ -1,39 +1,36 @@
-import { Readable } from 'node:stream';
-import { StreamableFile } from '@nestjs/common';
-import { lastValueFrom, type Observable, of, Subject } from 'rxjs';
+import { PassThrough } from 'node:stream';
+import { Controller, Get, StreamableFile } from '@nestjs/common';
+import { FastifyAdapter, type NestFastifyApplication } from '@nestjs/platform-fastify';
 import { expect, it, onTestFinished } from 'vitest';
 import { NestWorld } from '../methods/testing/nest-world.js';
 import { WithLock } from './with-lock.js';
 
+@Controller()
 class Exports {
+  readonly streams: PassThrough[] = [];
+
+  @Get('export')
   @WithLock('export')
   async file(): Promise<StreamableFile> {
-    return new StreamableFile(Readable.from(['row']));
-  }
-
-  @WithLock('export')
-  async subject(): Promise<Subject<string>> {
-    return new Subject();
-  }
-
-  @WithLock('export')
-  async held(): Promise<Observable<string>> {
-    return of('row');
+    const stream = new PassThrough();
+    this.streams.push(stream);
+    return new StreamableFile(stream);
   }
 }
 
-it('names each method once whose result runs without the lock', async () => {
+it('a route holds its lock until its file is sent', async () => {
   const world = new NestWorld();
-  onTestFinished(() => world.closeAll());
-  const exports = (await world.start({ providers: [Exports] })).get(Exports);
-  for (let round = 0; round < 2; round += 1) {
-    expect(await exports.file()).toBeInstanceOf(StreamableFile);
-    await exports.subject();
-    await lastValueFrom(await exports.held());
-  }
-  expect(world.logs.lines.filter((line) => line.startsWith('warn'))).toEqual([
-    expect.stringContaining('Exports.file has returned a StreamableFile'),
-    expect.stringContaining('Exports.subject has returned an Observable'),
-  ]);
-  expect(world.warnings).toEqual([]);
+  const module = await world.compile({ controllers: [Exports] });
+  const app = await module.createNestApplication<NestFastifyApplication>(new FastifyAdapter()).init();
+  onTestFinished(() => world.close(app));
+  const { streams } = app.get(Exports);
+  const responses = Promise.all([1, 2].map(async () => (await app.inject({ url: '/export' })).body));
+  await expect.poll(() => streams[0]?.readableFlowing).toBe(true);
+  await world.clock.advance(120_000);
+  expect(streams).toHaveLength(1);
+  streams[0]!.end('first');
+  await expect.poll(() => streams).toHaveLength(2);
+  streams[1]!.end('second');
+  expect(await responses).toEqual(['first', 'second']);
+  expect(world.logs.has('warn', 'Exports')).toBe(false);
 });

@@ -1,12 +1,12 @@
 import { isConclaveError } from '../../base/errors.js';
 import { type Clock } from '../../base/runtime.js';
 import { isUnanswered } from '../../concurrency/claims/local-holders.js';
-import { lazyKindOf, lazyResultWarning } from '../../concurrency/locks/lazy-results.js';
-import { LiveLockHandle } from '../../concurrency/locks/live-lock-handle.js';
+import { holdOf } from '../../concurrency/locks/live-lock-handle.js';
 import { type DistributedMutex, isHeldByClient, type LockHandle } from '../../concurrency/locks/mutex.js';
-import { type KeepHold } from '../methods/held-result.js';
+import { type KeepHold } from '../../lazy-results/held-result.js';
 import { hasMark, type MethodCall, type MethodSite } from '../methods/wrapped-method.js';
 import { logger } from '../module/logger.js';
+import { type HandUp } from './outer-call.js';
 import { type OuterElections } from './outer-elections.js';
 import { waitOfRequest } from './request-end.js';
 import { type LockPlan } from './with-lock.js';
@@ -16,6 +16,8 @@ interface CallContext {
   readonly clock: Clock;
   readonly site: MethodSite;
   readonly keep: KeepHold;
+  /** Present if other decorators are above the lock. */
+  readonly handUp: HandUp | undefined;
   readonly elections: OuterElections;
   /** Called when the work has succeeded, before the release. */
   readonly onResult: () => void;
@@ -23,8 +25,6 @@ interface CallContext {
 
 /** How long the store may take to answer the check whether it can be reached, in milliseconds. */
 const probeMs = 2_000;
-
-const warned = new WeakSet<MethodSite>();
 
 /**
  * One call of a method under its lock. Invariant: `hasBegun` is true from the moment at which the method is
@@ -43,21 +43,11 @@ export class LockedCall {
   async run(): Promise<unknown> {
     const { signal, forget } = waitOfRequest(this.call.args);
     const options = { ...this.plan.run, ...(signal === undefined ? {} : { signal }) };
-    // The result is wrapped, or the SDK would repeat the warning about it without the method's name.
+    // The result is wrapped, because `run` would otherwise hold a lazy one a second time.
     const locked = async (held: LockHandle): Promise<{ readonly result: unknown }> => {
       forget();
-      const { clock, keep, onResult } = this.context;
-      const abort = (reason: Error): void => {
-        if (held instanceof LiveLockHandle) held.abort(reason);
-      };
-      const result = await keep(await this.proceed(held), {
-        held,
-        clock,
-        abort,
-        graceMs: options.abortGrace,
-      });
-      onResult();
-      this.warnIfLazy(result);
+      const result = await this.underLock(held);
+      this.context.onResult();
       return { result };
     };
     try {
@@ -72,12 +62,20 @@ export class LockedCall {
     }
   }
 
-  private warnIfLazy(result: unknown): void {
-    const { site } = this.context;
-    const kind = lazyKindOf(result);
-    if (kind === undefined || warned.has(site)) return;
-    warned.add(site);
-    logger.warn(lazyResultWarning(site.title, kind).message);
+  /** Settles when the lock may be released. */
+  private async underLock(held: LockHandle): Promise<unknown> {
+    const { handUp } = this.context;
+    const outcome = this.work(held);
+    if (handUp === undefined) return outcome;
+    await Promise.allSettled([outcome]);
+    // After a loss, the decorators above must get its error, so that a transaction rolls back.
+    const decoratorsSettled = held.isHeld() ? handUp(outcome) : undefined;
+    return decoratorsSettled ?? outcome;
+  }
+
+  private async work(held: LockHandle): Promise<unknown> {
+    const { clock, keep } = this.context;
+    return keep(await this.proceed(held), holdOf(held, clock, this.plan.run.abortGrace));
   }
 
   private proceed(handle: LockHandle | undefined): Promise<unknown> {

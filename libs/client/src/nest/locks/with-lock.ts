@@ -5,11 +5,12 @@ import { lockNames } from '../../concurrency/locks/lock-names.js';
 import { type DistributedMutex, type LockOptions } from '../../concurrency/locks/mutex.js';
 import { type MigrationOptions } from '../../concurrency/claims/scopes.js';
 import { checkLimit } from '../../concurrency/locks/semaphore.js';
+import { type KeepHold } from '../../lazy-results/held-result.js';
 import { leaseTimes } from '../../lease/leases.js';
 import { namesOf } from '../../base/unknown-options.js';
 import { migrationNames } from '../../option-names.js';
 import { type Skippable, wrapMethod } from '../methods/wrapped-method.js';
-import { withHeldResult } from '../methods/held-result.js';
+import { withMethodResult } from '../methods/method-result.js';
 import { withConnections } from '../methods/with-connections.js';
 import { type Connections } from '../module/connections.js';
 import { computedName, declareAtStartup } from '../module/declared-names.js';
@@ -17,7 +18,9 @@ import { commonScopingOf, scopeOptionsIn } from '../module/named-scopes.js';
 import { clockOf } from '../module/started-client.js';
 import { applicationOf } from '../shutdown/application.js';
 import { LockedCall } from './locked-call.js';
+import { type HandUp, OuterCall } from './outer-call.js';
 import { OuterElections } from './outer-elections.js';
+import { wrapWhenDecorated } from './outer-wrapper.js';
 import { checkOptions } from '../module/option-checks.js';
 
 export interface WithLockOptions extends MigrationOptions {
@@ -93,9 +96,9 @@ const optionNames = namesOf<WithLockOptions>()({
 
 /**
  * Runs an async method under a distributed lock. Across all instances, one call runs at a time, in request order. The
- * lock is released when the method's promise settles. If it resolves to an Observable, the lock is held until that ends.
- * A stream or generator that it returns runs without the lock. Put this decorator above a transaction's, so that the
- * commit precedes the release.
+ * lock is released when the method and the decorators above it have settled, so a transaction commits first. If the
+ * method resolves to an Observable, a generator, a `StreamableFile` or a readable stream, the lock is held until that
+ * ends.
  *
  * {@link HeldLock} passes the lock's handle to the method, and {@link StopSignal} a signal that aborts when it should
  * stop. `currentLock()` returns the handle in any function that the method calls. If the lock is lost, the signals
@@ -163,20 +166,26 @@ export function WithLock(
       const mutex = lockOf(connections, checkedNames(names, plan), plan);
       const { work } = applicationOf(connections);
       const clock = clockOf(connections.options(plan.connection));
-      return withHeldResult(site, (keep) => {
+      const run = (keep: KeepHold, handUp?: HandUp): Promise<unknown> => {
         const onResult = (): void => work.noteReleasing(running);
         const running = new LockedCall(mutex, plan, call, {
           stopping: work.stopping,
           clock,
           site,
           keep,
+          handUp,
           elections,
           onResult,
         }).run();
         return work.trackLocked(running, site.title);
-      });
+      };
+      const outer = OuterCall.of(method);
+      return withMethodResult(site, (keep) =>
+        outer === undefined ? run(keep) : outer.extend(method, (handUp) => run(keep, handUp)),
+      );
     });
-    const method = wrapMethod('@WithLock', target as object, key, descriptor, locked);
+    const method: object = wrapMethod('@WithLock', target as object, key, descriptor, locked);
+    wrapWhenDecorated(target as object, key, method);
     const elections = OuterElections.of(target as object, key);
     for (const name of fixedNames) declareAtStartup(method, plan.connection, 'locks', name, plan.lock);
     if (typeof lock === 'function')

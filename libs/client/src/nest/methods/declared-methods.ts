@@ -1,6 +1,6 @@
 /** A method that the instances of a class have. */
-export interface DeclaredMethod {
-  readonly name: string;
+export interface DeclaredMethod<Name = string> {
+  readonly name: Name;
   /** The nearest prototype that declares it, so an override hides the decorators of the base class. */
   readonly owner: object;
 }
@@ -23,7 +23,7 @@ export function declaredMethods(prototype: object | null): readonly DeclaredMeth
  * What decorators have stored under a key. The class has it even if another decorator has wrapped the method. The
  * function has it after a mixin has copied the method. An item that both have counts once.
  */
-export function metadataOf(key: symbol, { name, owner }: DeclaredMethod): unknown {
+export function metadataOf(key: symbol, { name, owner }: DeclaredMethod<string | symbol>): unknown {
   const method: unknown = Reflect.getOwnPropertyDescriptor(owner, name)?.value;
   const ofClass: unknown = Reflect.getOwnMetadata(key, owner, name);
   const ofFunction: unknown = typeof method === 'function' ? Reflect.getMetadata(key, method) : undefined;

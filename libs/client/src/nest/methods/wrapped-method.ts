@@ -37,6 +37,8 @@ const wrappedKey = Symbol.for('@conclave/client/nest/wrapped');
 
 type AnyMethod = (...args: unknown[]) => unknown;
 
+const originals = new WeakMap<object, AnyMethod>();
+
 /**
  * Replaces a method by a wrapper that decides whether and how the original is called. This happens when the
  * decorator runs, because other decorators, and frameworks that read their metadata, keep the function that
@@ -62,7 +64,8 @@ export function wrapMethod(
     title,
     parameters: markedParameters(target, key),
     isEventStream: () => isEventStream(site.outermost()),
-    outermost: () => Reflect.get(target, key) as object,
+    // Reading an accessor on the prototype could bind the method to the prototype.
+    outermost: () => (Reflect.getOwnPropertyDescriptor(target, key)?.value as object | undefined) ?? wrapper,
   };
   // The wrapper is async, so that every failure before the method becomes a rejection.
   const wrapper = async function (this: unknown, ...args: unknown[]): Promise<unknown> {
@@ -72,6 +75,7 @@ export function wrapMethod(
   };
   copyIdentity(original, wrapper, site);
   descriptor.value = wrapper;
+  originals.set(wrapper, original);
   Reflect.defineMetadata(wrappedKey, true, target);
   return asMethodOf(target, key, wrapper);
 }
@@ -79,6 +83,12 @@ export function wrapMethod(
 /** True for the prototype of a class that has or inherits a method of {@link wrapMethod}. */
 export function hasWrappedMethod(prototype: unknown): boolean {
   return typeof prototype === 'object' && prototype !== null && Reflect.hasMetadata(wrappedKey, prototype);
+}
+
+/** The SDK's wrappers from this function downward, until the first function that is not one of them. */
+export function ownWrappersOf(method: object): ReadonlySet<object> {
+  const original = originals.get(method);
+  return new Set(original === undefined ? [] : [method, ...ownWrappersOf(original)]);
 }
 
 /** True when a parameter of the method gets one of these values. */

@@ -1,49 +1,23 @@
 import { isObservable, Observable, type Subscriber, Subscription } from 'rxjs';
-import { inSubscriberContext } from '../../base/async-context.js';
-import { CancelledError, NotHeldError } from '../../base/errors.js';
-import { type Clock, inMicrotask, type Timer } from '../../base/runtime.js';
-import { type Held } from '../../concurrency/claims/held.js';
-import { LiveLockHandle } from '../../concurrency/locks/live-lock-handle.js';
-import { logger } from '../module/logger.js';
-import { type MethodSite } from './wrapped-method.js';
+import { inSubscriberContext } from '../base/async-context.js';
+import { CancelledError, NotHeldError } from '../base/errors.js';
+import { inMicrotask, type Timer } from '../base/runtime.js';
+import { type HeldCall, type HeldResult, type Hold, observeLoss, type ResultSource } from './hold.js';
 
 const subscribeWithinMs = 1_000;
-const warned = new WeakSet<MethodSite>();
 
-export interface Hold {
-  readonly held: Held;
-  readonly clock: Clock;
-  /** How long a source may take to end after `abort`, or after a loss. */
-  readonly graceMs: number;
-  /** Aborts the method's signals, but keeps the lock or leadership. */
-  readonly abort: (reason: Error) => void;
-  /** Runs the subscription as a part of the method's call. Default: `held.runWithin`. */
-  readonly within?: (<T>(fn: () => T) => T) | undefined;
+/** A Subject does no work for its subscribers. */
+export function isLazyObservable(result: object): result is Observable<unknown> {
+  return isObservable(result) && !isSubject(result);
 }
 
-/** Takes the result of a method, and settles when its hold may end. */
-export type KeepHold = (result: unknown, hold: Hold) => unknown;
-
-/**
- * Runs a method whose hold also covers an Observable that it returns. The caller gets such an Observable at once, and
- * any other result after the hold.
- *
- * @param run acquires, awaits `keep` with the method's result, and releases.
- */
-export function withHeldResult(
-  site: MethodSite,
-  run: (keep: KeepHold) => Promise<unknown>,
-): Promise<unknown> {
-  return new Promise((resolve, reject) => {
-    const released: Promise<unknown> = run((result, hold) => {
-      if (!isObservable(result) || isSubject(result) || site.isEventStream()) return result;
-      hold.held.assertHeld();
-      const source = new HeldSource(result, hold, site, released);
-      resolve(inSubscriberContext(new Observable((subscriber) => source.subscribe(subscriber))));
-      return source.ended;
-    });
-    released.then(resolve, reject);
-  });
+export function holdObservable(
+  source$: Observable<unknown>,
+  { hold, source, released }: HeldCall,
+): HeldResult {
+  const held = new HeldSource(source$, hold, source, released);
+  const value = inSubscriberContext(new Observable((subscriber) => held.subscribe(subscriber)));
+  return { value, ended: held.ended };
 }
 
 /** In RxJS 7, `subject.pipe(…)` is a Subject too, but its operators do work for each subscriber. */
@@ -65,16 +39,11 @@ class HeldSource {
   constructor(
     private readonly source$: Observable<unknown>,
     private readonly hold: Hold,
-    private readonly site: MethodSite,
+    private readonly origin: ResultSource,
     private readonly released: Promise<unknown>,
   ) {
     this.timer = hold.clock.setTimer(subscribeWithinMs, () => this.endUnused());
-    const { signal } = hold.held;
-    const onLoss = (): void => this.lose(signal.reason as Error);
-    // The signal has its reason only after `validity$` has emitted.
-    this.subscriptions.add(
-      hold.held.validity$.subscribe(({ kind }) => kind === 'lost' && inMicrotask(onLoss)),
-    );
+    this.subscriptions.add(observeLoss(hold.held, (error) => this.lose(error)));
   }
 
   subscribe(subscriber: Subscriber<unknown>): void {
@@ -123,7 +92,7 @@ class HeldSource {
     const isAbandoned = this.running.size > 0 && [...this.running].every(({ closed }) => closed);
     if (this.rejection !== undefined || !isAbandoned) return;
     this.endAfterGrace(this.notHeld());
-    this.hold.abort(new CancelledError(`the subscriber of ${this.site.title} has unsubscribed`));
+    this.hold.abort(new CancelledError(`the subscriber of ${this.origin.title} has unsubscribed`));
   }
 
   /** No further step of the source may begin, but one may still be running. */
@@ -142,16 +111,11 @@ class HeldSource {
 
   private endUnused(): void {
     this.end();
-    if (warned.has(this.site)) return;
-    warned.add(this.site);
-    logger.warn(
-      `the Observable of ${this.site.title} had no subscriber within 1 s, so its hold has ended; subscribe to it, or await the work in the method`,
-    );
+    this.origin.onUnused?.();
   }
 
   private end(): void {
-    // The subscriber may call the method again before the release has begun.
-    if (this.hold.held instanceof LiveLockHandle) this.hold.held.expectRelease(this.released);
+    this.hold.expectRelease?.(this.released);
     this.rejection ??= this.notHeld();
     this.timer.cancel();
     this.resolveEnded();
@@ -160,7 +124,7 @@ class HeldSource {
 
   private notHeld(): NotHeldError {
     return new NotHeldError(
-      `the Observable of ${this.site.title} no longer has its lock or leadership: subscribe within 1 s, and call the method again for each later subscription`,
+      `the Observable of ${this.origin.title} no longer has its lock or leadership: subscribe within 1 s, and call the function again for each later subscription`,
     );
   }
 }
