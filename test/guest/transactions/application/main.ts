@@ -27,7 +27,10 @@ const [socketFolder, endpoint, messagePort] = process.argv.slice(2) as [string, 
 let spans = 0;
 // Without a DSN, Sentry sends nothing.
 Sentry.init({ dsn: '', spotlight: false, tracesSampleRate: 1, defaultIntegrations: false });
-Sentry.getClient()?.on('spanStart', (span) => (spans += Sentry.spanToJSON(span).op === 'sale' ? 1 : 0));
+Sentry.getClient()?.on(
+  'spanStart',
+  (span) => (spans += Sentry.spanToJSON(span).attributes?.['sentry.op'] === 'sale' ? 1 : 0),
+);
 
 initializeTransactionalContext({ storageDriver: StorageDriver.ASYNC_LOCAL_STORAGE });
 const connection = { type: 'postgres', host: socketFolder, port: 5432, username: 'postgres' } as const;

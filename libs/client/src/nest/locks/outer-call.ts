@@ -113,11 +113,11 @@ export class OuterCall {
     return result;
   }
 
-  private releaseAll(): readonly (Promise<unknown> | undefined)[] {
+  private releaseAll(): readonly Promise<unknown>[] {
     return [...this.kept.keys()].map((site) => this.release(site));
   }
 
-  private release(site: LockSite): Promise<unknown> | undefined {
+  private async release(site: LockSite): Promise<unknown> {
     const lock = this.kept.get(site);
     this.kept.delete(site);
     return lock?.release();

@@ -31,6 +31,15 @@ function Traced(_target: object, _key: string, descriptor: PropertyDescriptor): 
 const daily = '0 3 * * *';
 const utc = { timeZone: 'UTC' };
 
+it('fails the start if two methods have one @CronOnce name, also where the scheduler does not notice', async () => {
+  const Worker = workerWith(CronOnce(daily, { name: 'bills', ...utc }));
+  class Other extends Worker {}
+  const imports = [ScheduleModule.forRoot({ cronJobs: false })];
+  await expect(world.start({ imports, providers: [Worker, Other] })).rejects.toThrow(
+    "Worker.work and Other.work both have the job name 'bills'",
+  );
+});
+
 describe.for([
   ['@CronOnce', (options: CronOptions = utc) => CronOnce(daily, { name: 'bills', ...options })],
   ['@LeaderCron', (options: CronOptions = utc) => LeaderCron(daily, { election: 'billing', ...options })],

@@ -118,8 +118,10 @@ export class ScheduledJobs {
         ? `the provider of ${job.title} is listed twice, so the job '${job.name}' is registered twice; list it in one module, and export it from there`
         : `${other.title} and ${job.title} both have the job name '${job.name}'; rename one of them`;
     this.duplicates.set(job.name, message);
-    // Older schedulers accept a duplicate, and keep the last one. `@LeaderCron` merges its duplicates.
+    // Older schedulers accept a duplicate, and keep the last one. That drops nothing only if both are the same method.
+    if (job.context === undefined && other.title !== job.title) throw new InvalidArgumentError(message);
     if (job.context === undefined) logger.warn(message);
+    // `@LeaderCron` merges its duplicates.
     else if (job.context !== other.context)
       logger.warn(
         `two methods have the job name '${job.name}', so the second runs without a record; set the option name on one of them`,
