@@ -110,7 +110,7 @@ const sdkDirections: readonly Direction[] = [
   {
     folder: `${sdk}/services`,
     mayImport: sdkFolders('base', 'kv', 'lease', 'watch', 'concurrency'),
-    packages: [model, 'rxjs', buffer],
+    packages: [model, 'rxjs', 'node:async_hooks', buffer],
   },
   { folder: `${sdk}/config`, mayImport: configBase, packages: configPackages },
   ...configDirections,

@@ -95,8 +95,6 @@ export interface LeaderWarning {
 
 export interface LockWarning {
   readonly code:
-    /** A locked function has returned a stream, a generator or an Observable, whose work runs without the lock. */
-    | 'work-outlives-lock'
     /** Work has outlasted `close()` or `resign()`, so its lock, leadership or job marker stays held until it ends. */
     | 'release-delayed'
     /** The process exits without releasing a lock or leadership that has `releaseOnExit: true`. */

@@ -33,6 +33,22 @@ export function runHolding<T>(links: readonly HeldLink[], fn: () => T): T {
 }
 
 /**
+ * Runs a function whose chain can get a lock later. Once a call under a lock has called `join`, everything that the
+ * function continues with counts as holding that lock too.
+ */
+export function runJoinable<T>(fn: (join: () => void) => T): T {
+  const chains = storage();
+  // This link matches no lock. It only marks where the later ones are inserted.
+  const gap = { held: { isHeld: () => false }, outer: chains.getStore() } as Chain;
+  const join = (): void => {
+    const innermost = chains.getStore();
+    for (let link = innermost; link !== undefined && link.held === innermost?.held; link = link.outer)
+      Object.assign(gap, { outer: { ...link, outer: gap.outer } });
+  };
+  return chains.run(gap, fn, join);
+}
+
+/**
  * True when the calling chain already holds a place in this queue, through the same client or the same
  * cluster.
  */

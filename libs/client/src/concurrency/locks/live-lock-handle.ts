@@ -1,5 +1,7 @@
 import { settledWithin } from '../../base/cancellation.js';
 import { type ConclaveError, HoldLimitError, LockLostError, type LossReason } from '../../base/errors.js';
+import { type Clock } from '../../base/runtime.js';
+import { type Hold } from '../../lazy-results/hold.js';
 import { watchOwnKeyAfterMs } from '../claims/claim.js';
 import { type DrainTimes } from '../claims/closing.js';
 import { type ConcurrencyContext } from '../claims/context.js';
@@ -81,6 +83,18 @@ export class LiveLockHandle extends HeldClaim implements LockHandle {
   abort(reason: Error): void {
     this.loss.abort(reason);
   }
+}
+
+/** What a lazy result needs of its lock. A test's own client has other handles. */
+export function holdOf(held: LockHandle, clock: Clock, graceMs: number): Hold {
+  const live = held instanceof LiveLockHandle ? held : undefined;
+  return {
+    held,
+    clock,
+    graceMs,
+    abort: (reason) => live?.abort(reason),
+    expectRelease: (released) => live?.expectRelease(released),
+  };
 }
 
 export function lockedFunctionsEnded({ open }: ConcurrencyContext): Promise<unknown> {

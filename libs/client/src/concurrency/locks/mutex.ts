@@ -16,14 +16,14 @@ import { type ConcurrencyContext } from '../claims/context.js';
 import { runGuarded } from './guarded-run.js';
 import { heldByChain } from '../claims/held-chain.js';
 import { type Held } from '../claims/held.js';
-import { LiveLockHandle, LockKind } from './live-lock-handle.js';
+import { holdOf, LiveLockHandle, LockKind } from './live-lock-handle.js';
 import { observeWaiters, readWaiters, type Waiter } from './lock-queue.js';
 import { observeHeld, tracedAcquiring, tracedHolding } from '../claims/observed-holding.js';
 import { queueLengthOf, type QueueReading } from '../claims/queue-entries.js';
 import { type MigrationOptions } from '../claims/scopes.js';
 import { isHeldLocally } from '../claims/local-holders.js';
 import { defaultAbortGraceMs, maxHoldMsOf } from './hold-limit.js';
-import { lazyResultWarning, lazyKindOf } from './lazy-results.js';
+import { withHeldResult } from '../../lazy-results/held-result.js';
 import { type Session } from '../claims/session.js';
 
 export interface LockOptions extends MigrationOptions {
@@ -135,6 +135,9 @@ export class DistributedMutex {
    * `handle.signal` to cancellable work, and call `handle.assertHeld()` before each side effect. The call waits at most
    * 1 s for the release, which then continues in the background.
    *
+   * If the function returns an Observable, a generator or a readable stream, the call resolves at once, and the lock is
+   * held until that result ends.
+   *
    * @throws (rejects) the function's error; LockLostError when the lock was lost while the function ran, even if it
    * returned normally. `stillRunning` is true if the function did not finish within `abortGrace` after the loss.
    *
@@ -162,7 +165,12 @@ export class DistributedMutex {
     const graceMs = durationMs(options.abortGrace ?? defaultAbortGraceMs, 'abortGrace');
     const limitMs = maxHoldMsOf(options.maxHold);
     this.acquireForRun ??= this.handleAcquirer(false);
-    return this.runHeld(await this.acquireForRun(options), fn, graceMs, limitMs);
+    const handle = await this.acquireForRun(options);
+    return withHeldResult({ title: `the function under ${this.kind.what}` }, (keep) => {
+      const work = async (): Promise<T> =>
+        keep(await fn(handle), holdOf(handle, this.context.clock, graceMs));
+      return this.runHeld(handle, work, graceMs, limitMs);
+    });
   }
 
   private async runHeld<T>(
@@ -172,16 +180,12 @@ export class DistributedMutex {
     limitMs: number | undefined,
   ): Promise<T> {
     const release = this.context.host.hold?.();
-    const { clock, host, warnOnce } = this.context;
+    const { clock, host } = this.context;
     const { what } = this.kind;
     if (limitMs !== undefined) handle.limitHold(what, limitMs, graceMs);
     const work = () => runGuarded(clock, handle, what, () => fn(handle), graceMs);
     try {
-      const result = await tracedHolding(host.telemetry, handle, this.name, work);
-      const lazyKind = lazyKindOf(result);
-      if (lazyKind !== undefined)
-        warnOnce(lazyKind, lazyResultWarning(`the function under ${what}`, lazyKind));
-      return result;
+      return await tracedHolding(host.telemetry, handle, this.name, work);
     } finally {
       await settledWithin(clock, cleanUpGraceMs, handle.releaseAfterFunction());
       release?.();

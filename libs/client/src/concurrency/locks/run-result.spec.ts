@@ -1,6 +1,3 @@
-import { Readable, Writable } from 'node:stream';
-import { StreamableFile } from '@nestjs/common';
-import { of } from 'rxjs';
 import { describe, expect, it } from 'vitest';
 import { FakeWorld } from '../../testing/fake-client.js';
 import { outcomeOf } from '../../testing/outcome.js';
@@ -41,33 +38,5 @@ describe('run with a slow release', () => {
     deliver();
     await world.clock.settle();
     expect([closed.settled, world.store.keys()]).toEqual([true, []]);
-  });
-});
-
-describe('a result whose work outlives the lock', () => {
-  async function warningsOf(create: () => unknown): Promise<readonly string[]> {
-    const world = new FakeWorld();
-    const { locks } = world.client();
-    for (const name of ['first', 'second']) await locks.mutex(name).run(async () => create());
-    return world.warnings.map(({ code, message }) => `${code}: ${message}`);
-  }
-
-  it.each<[string, () => unknown]>([
-    ['a stream', () => Readable.from(['row'])],
-    ['a stream', () => new Writable()],
-    ['a stream', () => new ReadableStream()],
-    ['a StreamableFile', () => new StreamableFile(Readable.from(['row']))],
-    ['a generator', function* () {}],
-    ['a generator', async function* () {}],
-    ['an Observable', () => of(1)],
-  ])('causes one warning for %s (%#)', async (kind, create) => {
-    expect(await warningsOf(create)).toEqual([
-      expect.stringContaining(`work-outlives-lock: the function under lock 'first' has returned ${kind},`),
-    ]);
-  });
-
-  it('causes none for finished results', async () => {
-    for (const result of [null, 'text', [1], new Map(), Buffer.from('row'), new Writable().end()])
-      expect(await warningsOf(() => result)).toEqual([]);
   });
 });

@@ -1,9 +1,11 @@
+import { isObservable } from 'rxjs';
 import { NotLeaderError } from '../../base/errors.js';
 import { type Clock } from '../../base/runtime.js';
 import { defaultAbortGraceMs } from '../../concurrency/locks/hold-limit.js';
 import { type Leadership } from '../../concurrency/elections/leadership.js';
 import { LiveLeadership, performAsLeader } from '../../concurrency/elections/live-leadership.js';
 import { namesOf } from '../../base/unknown-options.js';
+import { type KeepHold } from '../../lazy-results/held-result.js';
 import { OuterElections } from '../locks/outer-elections.js';
 import { FollowerDefault } from '../methods/follower-default.js';
 import { type MarkedParameters } from '../methods/marked-parameters.js';
@@ -16,7 +18,7 @@ import {
   wrapMethod,
 } from '../methods/wrapped-method.js';
 import { withConnections } from '../methods/with-connections.js';
-import { type KeepHold, withHeldResult } from '../methods/held-result.js';
+import { withMethodResult } from '../methods/method-result.js';
 import { clockOf } from '../module/started-client.js';
 import { applicationOf } from '../shutdown/application.js';
 import { joinElection } from './join-election.js';
@@ -83,7 +85,7 @@ export function LeaderOnly(election: string, options: LeaderOnlyOptions = {}): D
       const { leadershipOfCaller: leadership, leader } = roles.join(election, connection);
       if (leadership !== undefined) {
         const clock = clockOf(connections.options(connection));
-        return withHeldResult(site, (keep) =>
+        return withMethodResult(site, (keep) =>
           work.track(
             underLeadership(leadership, keeping(call, site, keep, { held: leadership, clock })),
             site.title,
@@ -124,6 +126,7 @@ function keeping(
       ? AbortSignal.any([stopping, unsubscribed.signal])
       : stopping;
     const result = await call.proceed({ leaderSignal: signal, stopSignal: signal });
+    if (!isObservable(result)) return result;
     return keep(result, { ...hold, abort, within, graceMs: defaultAbortGraceMs });
   };
   return { ...call, proceed };

@@ -1,8 +1,9 @@
 import { DiscoveryService, type ModuleRef, type ModulesContainer } from '@nestjs/core';
 import { InvalidArgumentError } from '../../base/errors.js';
+import { wrapLockedMethods } from '../locks/outer-wrapper.js';
 import { declaredMethods, metadataOf } from '../methods/declared-methods.js';
 import { lazyModulesOf } from '../methods/lazy-modules.js';
-import { checkMethods } from '../methods/method-checks.js';
+import { checkMethods, prototypesOf } from '../methods/method-checks.js';
 import { bindInstance } from './application-registry.js';
 import { type Connections } from './connections.js';
 import { instancesOf, type ProviderWrapper as Wrapper, wrappersOf } from './registrations.js';
@@ -58,6 +59,7 @@ export class ConclaveExplorer {
     private readonly modules: ModulesContainer,
     private readonly connections: Connections,
   ) {
+    wrapLockedMethods(prototypesOf(wrappersOf(modules)));
     bindScopedInstances(wrappersOf(modules), connections);
   }
 
@@ -85,6 +87,7 @@ export class ConclaveExplorer {
     checkMethods([...lazy, ...modules.flatMap(({ controllers }) => [...controllers.values()])], {
       isLazy: true,
     });
+    wrapLockedMethods(prototypesOf(lazy));
     bindScopedInstances(lazy, this.connections);
     releaseSingletons(lazy);
     for (const wrapper of lazy) this.bindProvider(wrapper);
