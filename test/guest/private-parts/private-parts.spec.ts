@@ -20,6 +20,7 @@ const parts: readonly (readonly [owner: string, name: string, result: Result])[]
   ['@nestjs/core', 'isTransient', 'fails the start'],
   ['@nestjs/core', 'isDependencyTreeStatic', 'fails the start'],
   ['@nestjs/core', 'getStaticTransientInstances', 'fails the start'],
+  ['@nestjs/core', 'createInstancesOfDependencies', 'fails the start'],
   ['@nestjs/core', 'cloneStaticInstance', 'warns'],
   ['@nestjs/core', 'cloneTransientInstance', 'warns'],
   ['@nestjs/core', 'getCtorMetadata', 'warns'],

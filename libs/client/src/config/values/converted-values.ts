@@ -6,6 +6,7 @@ import {
   setFingerprint,
 } from './fingerprint.js';
 import { builtInContent, hidesContent } from './object-kinds.js';
+import { membersOf, objectsIn } from './objects-in.js';
 
 /** What went into the value of a config class. */
 export interface Conversion {
@@ -47,7 +48,7 @@ export function recordConversion(value: object, conversion: Conversion): void {
     fingerprintOf(member, { ...originOf(property, dependencies.get(value)), parsed }),
   ]);
   const hasMore = hidesContent(value) || builtInContent(value) !== undefined;
-  setFingerprint(value, [Object.getPrototypeOf(value), members, hasMore && originOf('').inputs()]);
+  setFingerprint(value, [Object.getPrototypeOf(value), members, hasMore && originOf('').inputs(value)]);
   conversions.set(value, conversion);
 }
 
@@ -72,16 +73,31 @@ export function changedInputs(a: object, b: object): readonly string[] {
   return [...names].filter((name) => !isSameFingerprint(before?.get(name), after?.get(name)));
 }
 
-/** The fingerprint of what `pick` has returned. If that has created hidden content, it runs again to show its inputs. */
+/**
+ * The fingerprint of what `pick` has returned. If that has hidden content, `pick` runs again. An object that both runs
+ * return, such as a function from a table, is compared by identity. One that `pick` creates is compared by its inputs.
+ */
 export function fingerprintOfPart<C extends object>(
   value: C,
   part: unknown,
   pick: (value: C) => unknown,
 ): Fingerprint {
-  let found: Fingerprint;
-  const inputs = (): Fingerprint =>
-    keysReadBy(pick, value)?.map((key) => fingerprintOf(Reflect.get(value, key))) ?? fingerprintOf(value);
-  return fingerprintOf(part, { inputs: () => (found ??= inputs()) });
+  let again: { readonly existing: ReadonlySet<unknown>; readonly inputs: Fingerprint } | undefined;
+  const inputs = (hidden: object): Fingerprint => {
+    if (again === undefined) {
+      const { result, keys } = repeated(pick, value);
+      const members = objectsIn(result)
+        .keys()
+        .flatMap(membersOf)
+        .map(([, member]) => member);
+      again = {
+        existing: new Set([result, ...members]),
+        inputs: keys?.map((key) => fingerprintOf(Reflect.get(value, key))) ?? fingerprintOf(value),
+      };
+    }
+    return again.existing.has(hidden) ? hidden : again.inputs;
+  };
+  return fingerprintOf(part, { inputs });
 }
 
 /** The property can be a getter of the class. */
@@ -93,19 +109,23 @@ function propertyOf<C extends object>(value: C, key: keyof C): Fingerprint {
   }
 }
 
-/** Undefined if that is unknown: a closure can read later, and private fields cannot be read through a proxy. */
-function keysReadBy<C extends object>(
+/**
+ * Runs `pick` again, and records the keys that it reads. They are undefined if they are unknown: a closure can read later,
+ * and private fields cannot be read through a proxy.
+ */
+function repeated<C extends object>(
   pick: (value: C) => unknown,
   value: C,
-): readonly PropertyKey[] | undefined {
+): { readonly result: unknown; readonly keys: readonly PropertyKey[] | undefined } {
   const keys = new Set<PropertyKey>();
   const get = (target: C, key: PropertyKey, receiver: unknown): unknown => {
     if (Object.hasOwn(target, key)) keys.add(key);
     return Reflect.get(target, key, receiver);
   };
   try {
-    return typeof pick(new Proxy(value, { get })) === 'function' || keys.size === 0 ? undefined : [...keys];
+    const result = pick(new Proxy(value, { get }));
+    return { result, keys: typeof result === 'function' || keys.size === 0 ? undefined : [...keys] };
   } catch {
-    return undefined;
+    return { result: pick(value), keys: undefined };
   }
 }

@@ -6,8 +6,8 @@ export type Fingerprint = unknown;
 
 /** What represents content that cannot be read, such as a private field or a closure. */
 export interface Origin {
-  /** The fingerprint of the values from which it was converted. */
-  readonly inputs: () => Fingerprint;
+  /** The fingerprint of the values from which such an object was converted. */
+  readonly inputs: (hidden: object) => Fingerprint;
   /** The results of `parse` functions, whose inputs are known exactly. */
   readonly parsed?: ReadonlyMap<unknown, Origin>;
 }
@@ -47,7 +47,7 @@ function describe(value: unknown, outer: Origin | undefined, path: PropertyKey[]
     path.pop();
     return [key, part];
   });
-  const fingerprint = [typeOf(value), content ?? (origin ? [[...path], origin.inputs()] : value)];
+  const fingerprint = [typeOf(value), content ?? (origin ? [[...path], origin.inputs(value)] : value)];
   known.set(value, fingerprint);
   return fingerprint;
 }

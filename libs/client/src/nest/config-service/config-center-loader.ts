@@ -16,9 +16,10 @@ import {
   replacementOf,
 } from '../module/registrations.js';
 import { clientOf, withUrlIdentity } from '../module/started-client.js';
-import { loadOf, registerLoad, requireLoadStep } from './config-host.js';
+import { installedNestConfig, loadOf, registerLoad, requireLoadStep } from './config-host.js';
 import { type ConfigServiceBridge } from './config-service-bridge.js';
 import { LiveLayer, readDocuments } from './live-layer.js';
+import { releaseRegisteredObjects } from './registered-objects.js';
 import { checkOptions, moduleNames } from '../module/option-checks.js';
 
 export interface ConfigCenterLoaderOptions extends Omit<ConclaveModuleOptions, 'isGlobal' | 'configService'> {
@@ -61,6 +62,8 @@ export function configCenterLoader(
     return Object.fromEntries(Object.getOwnPropertyNames(tree).map((name) => [name, tree[name]]));
   }
   registerLoad(factory, (bridge, modules) => loadValidated(options, bridge, modules));
+  const peer = installedNestConfig();
+  if (peer !== undefined) releaseRegisteredObjects(peer);
   return factory as () => Promise<Record<string, unknown>>;
 }
 

@@ -31,6 +31,9 @@ export type Load = (bridge: ConfigServiceBridge, modules: ModulesContainer) => P
 
 const sharedToken = 'CONFIGURATION_TOKEN';
 
+/** The factories that the SDK adds to ConfigModule for `registerAs` objects. */
+export const waitsForRelease = new WeakSet<object>();
+
 const loads = new WeakMap<object, Load>();
 let loaded: NestConfig | undefined;
 /** Undefined until an application may need it. */
@@ -146,8 +149,11 @@ async function prepare(
  */
 export async function ownValuesLoaded(modules: ModulesContainer, peer: NestConfig): Promise<void> {
   const providers = providersOf(modules).filter(
-    ({ host, token }) =>
-      host?.metatype === peer.ConfigModule && token !== peer.ConfigService && token !== peer.ConfigModule,
+    ({ host, token, metatype }) =>
+      host?.metatype === peer.ConfigModule &&
+      token !== peer.ConfigService &&
+      token !== peer.ConfigModule &&
+      !waitsForRelease.has(metatype as object),
   );
   const loaders = providers.filter((wrapper) => loadOf(wrapper) !== undefined);
   const consequence = 'configCenterLoader() would load values that are not validated';

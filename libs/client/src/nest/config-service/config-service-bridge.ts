@@ -1,7 +1,8 @@
-import { type ConfigValue, isTree, merge } from '@conclave/config-model';
+import { type ConfigValue } from '@conclave/config-model';
 import { filter, map, merge as mergeEvents, type Observable } from 'rxjs';
 import { currentPreloaded } from '../../config/model/preloaded.js';
 import { supervisedIn } from '../../config/model/supervised.js';
+import { withOwnValue } from '../../config/values/lookup.js';
 import { writableCopy } from '../../config/values/writable-copy.js';
 import { logger } from '../module/logger.js';
 import { LiveValues } from './live-values.js';
@@ -67,7 +68,14 @@ export class ConfigServiceBridge implements ServiceHooks {
 
   /** The value that a config class gets for a path that its namespace lacks. */
   classFallback(path: string): ConfigValue | undefined {
-    return merge(this.fallback(path, [], this.live.own), this.values.loadedFallback(path));
+    return withOwnValue(this.values.loadedFallback(path), () => this.fallback(path, [], this.live.own));
+  }
+
+  /** The object of a `registerAs` factory with the released values. Without any, it is the same object. */
+  releasedObject(name: string, own: unknown): unknown {
+    const released = this.values.releasedAt(name);
+    this.startupReads.createdObject(name, released.value);
+    return withOwnValue({ ...released, value: writableCopy(released.value) }, () => own as ConfigValue);
   }
 
   private liveVariable(name: string, rest: readonly unknown[], own: ReadOwn): unknown {
@@ -78,15 +86,12 @@ export class ConfigServiceBridge implements ServiceHooks {
 
   private other(path: string, rest: readonly unknown[], own: ReadOwn): unknown {
     if (this.isOwnVariable(path)) return own(path, ...rest);
-    const stored = this.values.get(path);
+    const { value: stored, isInList } = this.values.releasedAt(path);
     this.startupReads.served(path, stored, rest);
-    // A released list replaces the application's own, with all its items.
-    if (this.values.isInList(path)) return writableCopy(stored) ?? own(absent, ...rest);
-    if (stored === undefined) return own(path, ...rest);
-    if (this.values.isLocal(path)) return own(path) ?? stored;
-    return isTree(stored)
-      ? merge(own(path, ...rest), writableCopy(stored))
-      : writableCopy(this.typed(path, stored));
+    if (stored === undefined) return own(isInList ? absent : path, ...rest);
+    if (!isInList && this.values.isLocal(path)) return own(path) ?? stored;
+    // The caller's default is for a missing value, and adds no members to a released object.
+    return withOwnValue({ value: writableCopy(this.typed(path, stored)), isInList }, () => own(path));
   }
 
   /** The application's own value, unless that came from the release with which the process started. */

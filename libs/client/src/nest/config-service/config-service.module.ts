@@ -18,6 +18,7 @@ import {
 import { LiveValues } from './live-values.js';
 import { copiedVariables } from './load-factories.js';
 import { OwnVariables } from './own-variables.js';
+import { releaseRegisteredObjects, requireReleasedObjects } from './registered-objects.js';
 import { observeRootCalls } from './root-calls.js';
 import { type ConfigServiceLike } from './service-hooks.js';
 import { adoptService, bridgeOf, closeBridge } from './service-registry.js';
@@ -49,6 +50,7 @@ export function configServiceModules(options: ConclaveModuleOptions | undefined)
   const peer = installedNestConfig();
   if (peer === undefined) return [];
   if (options?.configService !== false || hasLiveVariables(options)) extendNestConfig(peer);
+  if (options?.configService !== false) releaseRegisteredObjects(peer);
   made ??= makeModules(peer);
   return made;
 }
@@ -96,6 +98,7 @@ async function attach(
     if (client.config.identity === undefined || !(followsNamespaces || hasLiveVariables(options))) return;
     readsStore = true;
     interceptServices(service, peer);
+    if (followsNamespaces) requireReleasedObjects(modules, peer);
   });
   connections.lifecycle.onStart(() => {
     startupReads.endStartup(readsStore ? injectedObjects(modules, peer) : []);

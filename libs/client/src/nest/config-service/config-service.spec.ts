@@ -197,7 +197,7 @@ describe('ConfigService', () => {
       expect(ref.value.port).toBe(7000);
     });
 
-    it('has members from every namespace that is read, and from the default that is asked with', async () => {
+    it("has members from every namespace that is read, and none from the caller's default", async () => {
       center.publish({
         mail: { content: 'smtp: { port: 25 }' },
         web: { content: 'smtp: { port: 1, host: relay }' },
@@ -205,7 +205,7 @@ describe('ConfigService', () => {
       const imports = [...ours({ configService: { namespaces: ['mail', 'web'] } }), forRoot()];
       const { config } = (await start(imports)).get(Reader);
       expect(config.get('smtp')).toEqual({ port: 25, host: 'relay' });
-      expect(config.get('smtp', { tls: true, port: 0 })).toEqual({ port: 25, host: 'relay', tls: true });
+      expect(config.get('smtp', { tls: true, port: 0 })).toEqual({ port: 25, host: 'relay' });
     });
 
     it('is replaced whole by what is no object, and so are lists', async () => {

@@ -2,7 +2,6 @@ import {
   type ConfigTree,
   type ConfigValue,
   flatten,
-  merge,
   mergeNamespaces,
   plainPath,
   sameValue,
@@ -13,6 +12,7 @@ import { type ConclaveClient } from '../../client.js';
 import { type ConfigClassDefinition } from '../../config/model/config-class.js';
 import { namespaceName } from '../../config/model/config-options.js';
 import { internalsOf, peekSnapshots } from '../../config/config-internals.js';
+import { lookUp, type Released } from '../../config/values/lookup.js';
 import { type ConclaveModuleOptions } from '../module/options.js';
 import { LiveLayer, readDocuments } from './live-layer.js';
 import { LiveVariables } from './live-variables.js';
@@ -65,12 +65,11 @@ export class LiveValues {
   ) {}
 
   get(path: string): ConfigValue | undefined {
-    return valueIn(this.layers, path);
+    return this.releasedAt(path).value;
   }
 
-  /** True when the path leads into a list of the store, whether or not the list has that item. */
-  isInList(path: string): boolean {
-    return listPathIn(this.layers, path) !== undefined;
+  releasedAt(path: string): Released {
+    return releasedIn(this.layers, path);
   }
 
   /** True when the path has its value from a variable of this process. */
@@ -79,8 +78,8 @@ export class LiveValues {
   }
 
   /** Config classes fall back to loaded namespaces, but not to their own: a removed key must not return. */
-  loadedFallback(path: string): ConfigValue | undefined {
-    return valueIn(
+  loadedFallback(path: string): Released {
+    return releasedIn(
       this.loaded.filter((layer) => !layer.hasClasses),
       path,
     );
@@ -203,31 +202,9 @@ export class LiveValues {
   }
 }
 
-/** ConfigService also accepts `servers[0]` for `servers.0`. */
-function withDottedIndexes(path: string): string {
-  return path.replaceAll(/\[(\d+)\]/g, '.$1');
-}
-
-/** The path of the outermost list that a path leads into. */
-function listPathIn(layers: readonly LiveLayer[], path: string): string | undefined {
-  if (!/[.[]\d/.test(path)) return undefined;
-  const dotted = withDottedIndexes(path);
-  return [...dotted.matchAll(/\.\d+(?=\.|$)/g)]
-    .map(({ index }) => dotted.slice(0, index))
-    .find((prefix) => Array.isArray(mergedAt(layers, prefix)));
-}
-
-/** A list replaces those of later layers, with all their items. */
-function valueIn(layers: readonly LiveLayer[], path: string): ConfigValue | undefined {
-  const listPath = listPathIn(layers, path);
-  if (listPath === undefined) return mergedAt(layers, path);
-  const visible = layers.slice(0, layers.findIndex((layer) => layer.get(listPath) !== undefined) + 1);
-  return mergedAt(visible, path) ?? mergedAt(visible, withDottedIndexes(path));
-}
-
-function mergedAt(layers: readonly LiveLayer[], path: string): ConfigValue | undefined {
-  return layers.reduceRight<ConfigValue | undefined>(
-    (below, layer) => merge(below, layer.get(path)),
-    undefined,
+function releasedIn(layers: readonly LiveLayer[], path: string): Released {
+  return lookUp(
+    path,
+    layers.map((layer) => (at) => layer.get(at)),
   );
 }

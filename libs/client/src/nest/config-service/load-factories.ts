@@ -1,6 +1,6 @@
 import { type ModulesContainer } from '@nestjs/core';
 import { providersOf } from '../module/registrations.js';
-import { factoryNameOf, loadOf, type NestConfig } from './config-host.js';
+import { factoryNameOf, loadOf, type NestConfig, waitsForRelease } from './config-host.js';
 
 export interface CopiedVariable {
   /** Names the factory in messages. */
@@ -21,10 +21,9 @@ export function copiedVariables(
 ): readonly CopiedVariable[] {
   return providersOf(modules).flatMap((wrapper) => {
     const { host, token, metatype } = wrapper;
-    const key = factoryNameOf(token, peer);
-    if (host?.metatype !== peer.ConfigModule || key === undefined || typeof metatype !== 'function')
-      return [];
-    if (loadOf(wrapper) !== undefined) return [];
+    if (host?.metatype !== peer.ConfigModule || typeof metatype !== 'function') return [];
+    const key = factoryNameOf(Reflect.get(metatype, 'KEY') ?? token, peer);
+    if (key === undefined || loadOf(wrapper) !== undefined || waitsForRelease.has(metatype)) return [];
     const isNamed = 'KEY' in metatype;
     const factory = isNamed ? `registerAs('${key}')` : 'a load factory';
     // Under its own name, ConfigService returns the released value.

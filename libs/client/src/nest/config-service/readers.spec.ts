@@ -1,8 +1,10 @@
 import { Inject, Injectable, Module, type ModuleMetadata } from '@nestjs/common';
 import { type ConfigFactory, ConfigModule, ConfigService, registerAs } from '@nestjs/config';
+import { LazyModuleLoader } from '@nestjs/core';
 import { Test, type TestingModule } from '@nestjs/testing';
 import { IsInt, IsString, Max } from 'class-validator';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { configClass } from '../../config/model/config-class.js';
 import { type ConfigRef } from '../../config/serving/config-ref.js';
 import { FakeCenter } from '../../config/testing/fake-center.js';
 import { ConfigClass, ConfigKey } from '../config/decorators.js';
@@ -230,22 +232,128 @@ describe('values that the application has kept', () => {
     );
     expect([served, warnings]).toEqual([['5'], []]);
   });
+});
+
+describe('an injected registerAs object', () => {
+  const released = { host: 'own', size: 5 };
 
   @Injectable()
   class ByConstructor {
-    constructor(@Inject(pool.KEY) readonly options: object) {}
+    constructor(@Inject(pool.KEY) options: object) {
+      served.push({ ...options });
+    }
   }
   @Injectable()
   class ByProperty {
     @Inject(pool.KEY) readonly options!: object;
+
+    onModuleInit(): void {
+      served.push({ ...this.options });
+    }
   }
-  const byFactory = { provide: 'kept', inject: [pool.KEY], useFactory: (options: object) => options };
+  const useFactory = (options: object) => served.push({ ...options });
+  const byFactory = { provide: 'kept', inject: [pool.KEY], useFactory };
+  const consumer = () => moduleOf({ providers: [byFactory] });
+  const connection = () => connectedTo(center, { onWarning() {}, ...named });
 
   it.each([ByConstructor, ByProperty, byFactory])(
-    'warns of a registerAs object that is injected by its KEY (%#)',
+    'has the released values at the start (%#)',
     async (provider) => {
-      await start(theirs(pool, loader()), ...ours(), moduleOf({ providers: [provider] }));
-      expect(warnings).toEqual([warning('pool.size', 'injected-config-differs')]);
+      await start(moduleOf({ providers: [provider] }), theirs(pool), ...ours());
+      expect([served, warnings]).toEqual([[released], []]);
+      await publish('pool: { size: 6 }');
+      expect(warnings).toEqual([expect.stringMatching(/'pool\.size'.*\(changed-since-startup\)$/)]);
     },
   );
+
+  it('has them with forFeature, and with only the loader', async () => {
+    const feature = () => moduleOf({ imports: [ConfigModule.forFeature(pool)], providers: [byFactory] });
+    await start(feature(), theirs(), ...ours());
+    await stop();
+    await start(feature(), theirs(loader()));
+    expect(served).toEqual([released, released]);
+  });
+
+  it('has them in a lazy module', async () => {
+    await start(theirs(), ConclaveModule.forRoot(connection()));
+    const lazy = moduleOf({ imports: [ConfigModule.forFeature(pool)], providers: [byFactory] });
+    await running!.get(LazyModuleLoader).load(() => lazy);
+    expect(served).toEqual([released]);
+  });
+
+  it('has the last good release if a class rejects the current one', async () => {
+    await start(theirs(pool), ...ours());
+    await center.clock.advance(2_000);
+    await stop();
+    await publish('pool: { size: 99 }');
+    await start(consumer(), theirs(pool), ...ours());
+    expect(served).toEqual([released]);
+  });
+
+  it("leaves the application's own values for a key that a release removes", async () => {
+    const config = await start(consumer(), theirs(pool), ...ours());
+    await publish('other: 1');
+    expect([config.get('pool.size'), classValue().value.size]).toEqual([2, 2]);
+  });
+
+  it("gives the connection's options its own values", async () => {
+    const options = { inject: [pool.KEY], useFactory: (own: object) => (useFactory(own), connection()) };
+    await start(consumer(), theirs(pool), ConclaveModule.forRootAsync(options));
+    expect(served).toEqual([{ host: 'own', size: 2 }, released]);
+  });
+
+  it('fails the start if it cannot wait for a release that changes it', async () => {
+    const imports = [moduleOf({ providers: [ByConstructor], exports: [ByConstructor] })];
+    const root = () =>
+      ConclaveModule.forRootAsync({ imports, inject: [ByConstructor], useFactory: connection });
+    await expect(start(theirs(pool), root())).rejects.toThrow(
+      "the release sets 'pool.size', but registerAs('pool') cannot wait for it",
+    );
+    await publish('pool: { size: 2 }');
+    expect((await start(theirs(pool), root())).get('pool.size')).toBe(2);
+  });
+
+  it('can be overridden in a test', async () => {
+    const builder = Test.createTestingModule({ imports: [consumer(), theirs(pool), ...ours()] });
+    running = await builder.overrideProvider(pool.KEY).useValue({ host: 'test' }).compile();
+    expect([served, running.get(ConfigService).get('pool.host')]).toEqual([[{ host: 'test' }], 'test']);
+  });
+});
+
+describe('the lookup of a path', () => {
+  const own = () => ({ replicas: [{ host: 'old-1', ssl: false }, { host: 'old-2' }], db: { user: 'own' } });
+
+  it.each([
+    ['replicas.0', { host: 'new-1' }],
+    ['replicas[0].host', 'new-1'],
+    ['replicas.0.ssl', undefined],
+    ['replicas.1.host', undefined],
+    ['replicas.length', 1],
+    ['db', { user: 'own', host: 'released' }],
+  ])('gives a class and ConfigService the same for %s', async (path, expected) => {
+    await publish('replicas: [{ host: new-1 }]\ndb: { host: released }');
+    const Reader = configClass<{ readonly it?: unknown }>({
+      name: 'Reader',
+      namespace: 'main',
+      properties: { it: { path } },
+      validate: (value) => ({ value }),
+    });
+    const config = await start(
+      theirs(own),
+      ConclaveModule.forRoot(connectedTo(center)),
+      ConclaveModule.forFeature([Reader]),
+    );
+    const { value } = running!.get<ConfigRef<{ readonly it?: unknown }>>(getConfigToken(Reader));
+    expect([value.it, config.get(path)]).toEqual([expected, expected]);
+  });
+
+  it("uses the caller's default only for a missing value", async () => {
+    await publish('db: { host: released }');
+    const config = await start(theirs(), ConclaveModule.forRoot(connectedTo(center, named)));
+    const fallback = { host: 'localhost', ssl: false };
+    expect([config.get('db', fallback), config.get('other', fallback)]).toEqual([
+      { host: 'released' },
+      fallback,
+    ]);
+  });
 });

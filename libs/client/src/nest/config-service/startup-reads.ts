@@ -21,10 +21,11 @@ const pathsShownMax = 10;
  */
 export class StartupReads {
   private readonly reads = new Map<string, Read>();
-  private injected: readonly Read[] = [];
+  /** The released part with which each `registerAs` object was created. */
+  private readonly objects = new Map<string, Value>();
   private isStarting = true;
   /** The value of each path at its last warning. */
-  private readonly warned = { reads: new Map<string, Value>(), injected: new Map<string, Value>() };
+  private readonly warned = new Map<string, Value>();
 
   constructor(
     private readonly values: LiveValues,
@@ -38,43 +39,34 @@ export class StartupReads {
     if (this.isStarting && !this.reads.has(path)) this.reads.set(path, { path, stored, rest });
   }
 
+  createdObject(name: string, stored: Value): void {
+    this.objects.set(name, stored);
+  }
+
   /** @param injected the names of the `registerAs` objects that providers have injected by their KEY. */
   endStartup(injected: readonly string[]): void {
+    for (const [name, stored] of this.objects) if (injected.includes(name)) this.served(name, stored, []);
     this.isStarting = false;
-    this.injected = injected.map((path) => ({ path, stored: undefined, rest: [] }));
     this.check();
   }
 
-  private check(): void {
-    const read = this.newlyChanged([...this.reads.values()], this.warned.reads);
-    if (read !== undefined) {
-      this.warn(
-        `the current release changes ${read}, which ConfigService served during startup; code that kept the earlier value uses it until a restart; if so, list the key in the option restartOnly (changed-since-startup)`,
-      );
-    }
-    const injected = this.newlyChanged(this.injected, this.warned.injected);
-    if (injected !== undefined) {
-      this.warn(
-        `the current release sets ${injected}, but a registerAs object that is injected by its KEY has no released values; read it from ConfigService or a config class (injected-config-differs)`,
-      );
-    }
+  /** Lists the paths below this one whose released values differ from the application's own. */
+  releasedPathsIn(path: string): string | undefined {
+    return listed(this.changesOf({ path, stored: undefined, rest: [] }).map(([leaf]) => leaf));
   }
 
-  /** Lists the paths that differ from their startup value and from their last warning. */
-  private newlyChanged(reads: readonly Read[], warned: Map<string, Value>): string | undefined {
-    const changed = new Map(reads.flatMap((read) => this.changesOf(read)));
-    const paths = [...changed.keys()].filter(
-      (path) => !warned.has(path) || !isSame(warned.get(path), changed.get(path)),
+  /** Warns of the paths that differ from their startup value and from their last warning. */
+  private check(): void {
+    const { warned } = this;
+    const changed = new Map([...this.reads.values()].flatMap((read) => this.changesOf(read)));
+    const paths = listed(
+      [...changed.keys()].filter((path) => !warned.has(path) || !isSame(warned.get(path), changed.get(path))),
     );
     warned.clear();
     for (const [path, value] of changed) warned.set(path, value);
-    if (paths.length === 0) return undefined;
-    const more = paths.length > pathsShownMax ? ` and ${paths.length - pathsShownMax} more` : '';
-    return (
-      paths
-        .slice(0, pathsShownMax)
-        .map((path) => `'${path}'`)
-        .join(', ') + more
+    if (paths === undefined) return;
+    this.warn(
+      `the current release changes ${paths}, which ConfigService served during startup, directly or in a registerAs object; code that kept the earlier value uses it until a restart; if so, list the key in the option restartOnly (changed-since-startup)`,
     );
   }
 
@@ -85,6 +77,12 @@ export class StartupReads {
       return isSame(before.get(leaf) ?? own, now.get(leaf) ?? own) ? [] : [[leaf, now.get(leaf)]];
     });
   }
+}
+
+function listed(paths: readonly string[]): string | undefined {
+  if (paths.length === 0) return undefined;
+  const shown = paths.slice(0, pathsShownMax).map((path) => `'${path}'`);
+  return shown.join(', ') + (paths.length > pathsShownMax ? ` and ${paths.length - pathsShownMax} more` : '');
 }
 
 function leavesOf(path: string, value: Value): ReadonlyMap<string, Value> {
