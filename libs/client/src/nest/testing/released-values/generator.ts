@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto';
+import { Draws } from './draws.js';
 import {
   type ClassName,
   classNames,
@@ -19,8 +19,7 @@ export function generateScenario(seed: number, maxClasses: number = classNames.l
   return new ScenarioGenerator(seed, maxClasses).scenario();
 }
 
-class ScenarioGenerator {
-  private draws = 0;
+class ScenarioGenerator extends Draws {
   private lastId = 10;
   private isOnline = true;
   private isUp = false;
@@ -28,10 +27,8 @@ class ScenarioGenerator {
   private readonly classes: readonly ClassName[];
   private readonly setup: Setup;
 
-  constructor(
-    private readonly seed: number,
-    maxClasses: number,
-  ) {
+  constructor(seed: number, maxClasses: number) {
+    super(seed);
     this.classes = classNames.slice(0, Math.min(maxClasses, this.pick([1, 2, 2, 3, 3])));
     this.setup = {
       classes: Object.fromEntries(this.classes.map((name) => [name, this.pick(['a', 'a', 'b'])])),
@@ -119,23 +116,5 @@ class ScenarioGenerator {
 
   private checkedKey(): keyof Values {
     return this.pick<keyof Values>(this.setup.validator === 'none' ? this.classes : [...this.classes, 'v']);
-  }
-
-  private pick<const T>(choices: readonly T[]): T {
-    return choices[Math.floor(this.random() * choices.length)] as T;
-  }
-
-  private chance(probability: number): boolean {
-    return this.random() < probability;
-  }
-
-  private random(): number {
-    return (
-      createHash('sha256')
-        .update(`${this.seed}:${++this.draws}`)
-        .digest()
-        .readUInt32BE() /
-      2 ** 32
-    );
   }
 }

@@ -12,13 +12,13 @@ import {
   type Step,
   type Values,
 } from './scenario.js';
+import { finish } from './virtual-time.js';
 
 /** Long enough for the validator, the cache and the report. */
 const settleMs = 2_000;
 const overridePollMs = 5_000;
 /** The status is true within one lease TTL after faults stop. */
 const recoveryMs = 15_000;
-const hangMs = 60_000;
 
 /** What a step has caused. */
 export interface Effects {
@@ -81,7 +81,7 @@ export class World {
 
   async close(): Promise<void> {
     await this.stop();
-    await this.finish(this.inspector.close());
+    await finish(this.center.clock, this.inspector.close());
   }
 
   private async act(step: Step): Promise<void> {
@@ -125,7 +125,7 @@ export class World {
 
   private async exitOnFailure(registration: Promise<void> | undefined): Promise<void> {
     try {
-      await this.finish(registration);
+      await finish(this.center.clock, registration);
     } catch (error) {
       if (!isConfigError(error)) throw error;
       this.error = error;
@@ -134,21 +134,8 @@ export class World {
   }
 
   private async stop(): Promise<void> {
-    await this.finish(this.application?.close());
+    await finish(this.center.clock, this.application?.close());
     this.application = undefined;
-  }
-
-  /** Advances the clock until the work has ended. */
-  private async finish(work: Promise<void> | undefined): Promise<void> {
-    const progress = { hasEnded: false };
-    void Promise.allSettled([work]).then(() => (progress.hasEnded = true));
-    await this.center.clock.settle();
-    for (let waitedMs = 0; !progress.hasEnded; waitedMs += 1_000) {
-      if (waitedMs > hangMs)
-        throw new Error(`the application has not started or stopped within ${hangMs} ms`);
-      await this.center.clock.advance(1_000);
-    }
-    await work;
   }
 
   private async report(): Promise<InstanceRow | undefined> {
