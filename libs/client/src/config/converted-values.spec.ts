@@ -94,6 +94,22 @@ describe('a converted value', () => {
     expect(seen).toEqual(['one', 'two']);
   });
 
+  it.each([
+    ['functions', { bank: () => 'bank', card: () => 'card' }],
+    ['objects with private fields', { bank: new Login('bank'), card: new Login('card') }],
+  ])('is emitted by two selects when a release swaps the %s that they pick', async (_, { bank, card }) => {
+    const { ref, publish } = await start(configClass({ ...named, validate }), { password: 'one', size: 1 });
+    const [first, second]: unknown[][] = [[], []];
+    ref.select(({ size }) => (size === 1 ? bank : card)).subscribe((each) => first!.push(each === bank));
+    ref.select(({ size }) => (size === 1 ? card : bank)).subscribe((each) => second!.push(each === bank));
+    await publish({ password: 'one', size: 2 });
+    await publish({ password: 'two', size: 3 });
+    expect([first, second]).toEqual([
+      [true, false],
+      [false, true],
+    ]);
+  });
+
   it('counts as a use of the old secret while an object that was derived from it is open', async () => {
     const schema = z
       .object({ password: z.string() })

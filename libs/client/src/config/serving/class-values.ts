@@ -1,11 +1,4 @@
-import {
-  type ConfigTree,
-  type ConfigValue,
-  isTree,
-  merge,
-  mergeTrees,
-  valueAt,
-} from '@conclave/config-model';
+import { type ConfigTree, type ConfigValue, merge, mergeTrees, valueAt } from '@conclave/config-model';
 import { isExitViolation, withoutExit } from '../../base/exit-guard.js';
 import {
   type ConfigClassDefinition,
@@ -32,6 +25,7 @@ import {
 } from '../model/variable-secrets.js';
 import { recordConversion } from '../values/converted-values.js';
 import { type Fingerprint, fingerprintOf } from '../values/fingerprint.js';
+import { lookUp, type Released, withOwnValue } from '../values/lookup.js';
 import { writableCopy } from '../values/writable-copy.js';
 
 /** A shorter secret occurs in unrelated messages by coincidence. */
@@ -197,7 +191,7 @@ function evaluateWith<C extends object>(
       isVariable: (property: string) =>
         environmentValues(view, [definition], surroundings.environment).has(pathOf(property)),
       own: (property: string) => ownValue(pathOf(property), sources),
-      stored: (property: string) => documentValue(sources.document, pathOf(property)),
+      stored: (property: string) => releasedAt(sources.document, pathOf(property)).value,
     };
     const validate: (values: ConfigTree, sources: object) => ConfigValidation<C> = definition.validate;
     const result = withoutExit(() => validate.call(definition, values, propertySources));
@@ -215,8 +209,7 @@ function evaluateWith<C extends object>(
  * are merged member by member over all sources. For other values, the first source takes precedence.
  */
 function rawValue(path: string, sources: ValueSources): ConfigValue | undefined {
-  const stored = documentValue(sources.document, path);
-  return stored === undefined || isTree(stored) ? merge(ownValue(path, sources), stored) : stored;
+  return withOwnValue(releasedAt(sources.document, path), () => ownValue(path, sources));
 }
 
 /** The result of a `parse` function is not merged with the default. */
@@ -228,16 +221,16 @@ function propertyValue(raw: ConfigValue | undefined, options: ConfigPropertyOpti
 }
 
 /**
- * The value from the application's own configuration; undefined when the override file replaces the place
- * that it belongs to.
+ * The value from the application's own configuration; undefined when the override file or a released list replaces the
+ * place that it belongs to.
  */
 export function ownValue(path: string, { document, overridden, own }: ValueSources): ConfigValue | undefined {
-  const isTakenAway = documentValue(document, path) === undefined && isTouched(overridden, path);
-  return isTakenAway ? undefined : own(path);
+  const { value, isInList } = releasedAt(document, path);
+  return isInList || (value === undefined && isTouched(overridden, path)) ? undefined : own(path);
 }
 
-function documentValue({ values, tree, format }: DocumentValues, path: string): ConfigValue | undefined {
-  return values.get(path) ?? (format === 'text' ? undefined : valueAt(tree, path));
+function releasedAt({ values, tree, format }: DocumentValues, path: string): Released {
+  return lookUp(path, [(at) => values.get(at) ?? (format === 'text' ? undefined : valueAt(tree, at))]);
 }
 
 /** Freezes the value with the plain objects and lists in it. Instances of other classes stay as they are. */

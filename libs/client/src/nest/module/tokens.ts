@@ -52,6 +52,13 @@ export function getStartedToken(name: string = defaultConnection): symbol {
   return token('started', name);
 }
 
+/** The name of the connection; undefined for any other token. */
+export function connectionOfStartedToken(candidate: unknown): string | undefined {
+  const prefix = getStartedToken('').description!;
+  const key = typeof candidate === 'symbol' ? Symbol.keyFor(candidate) : undefined;
+  return key?.startsWith(prefix) === true ? decodeURIComponent(key.slice(prefix.length)) : undefined;
+}
+
 function token(...parts: readonly string[]): symbol {
   return Symbol.for(`@conclave/client/nest/${parts.map(encodeURIComponent).join('/')}`);
 }

@@ -61,7 +61,11 @@ function property(draws: Draws, name: string): Property {
   const place = draws.pick(['outer', 'outer', 'nested', 'item']);
   // No validator declares a Set or a Map, and only a default lets a union convert.
   const hasValidator = kind !== 'set' && kind !== 'map';
-  const source = draws.pick(['annotation', hasValidator ? 'validator' : 'default', 'default']);
+  const source = draws.pick<Property['source']>([
+    'annotation',
+    hasValidator ? 'validator' : 'default',
+    'default',
+  ]);
   const isUntyped = kind !== 'number' && draws.chance(0.02);
   return {
     name,
