@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { CenterClient } from '@conclave/center-api';
 import { configClass, type ConfigRef, createClient } from '@conclave/client';
+import { devStoreKey } from '@conclave/config-model';
 import { filter, firstValueFrom } from 'rxjs';
 import { afterEach, describe, expect, it } from 'vitest';
 import { conclaveProgram } from '../../members/member-process.js';
@@ -89,6 +90,7 @@ describe('conclave dev', () => {
     const client = createClient({ endpoints: [endpoint], config: { app: 'shop', env: 'dev', cache: false } });
     const ref = await client.config.ref(Billing);
     expect(ref.value.retryMax).toBe(3);
+    expect(await client.kv.get(devStoreKey)).not.toBeNull();
 
     writeFileSync(file, 'retry:\n  max: 4\n');
     await dev.says(/release 2 .*: changed retry\.max\n/);

@@ -52,6 +52,8 @@ export class AdmissionState {
   classRejections: readonly ClassRejection[] = [];
   /** Set when a config class rejects `view` and has nothing to fall back to. */
   failedStart: FailedClass | undefined;
+  /** The number of starting classes that reject `accepted`, and wait while the validators check their fallbacks. */
+  fallbackChecks = 0;
   /** True when a config class has requested the namespace before any reader had a view of it. */
   isGuardedByClass = false;
   /** The view of all validated readers. */
@@ -96,7 +98,7 @@ export class AdmissionState {
 
   /** True when a class has rejected `view` before the application could serve with it. */
   get hasFailedStart(): boolean {
-    return this.failedStart?.isLate === false;
+    return this.failedStart?.isLate === false || this.fallbackChecks > 0;
   }
 
   /** The oldest view that is in use. */

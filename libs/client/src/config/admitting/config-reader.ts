@@ -185,7 +185,10 @@ export class ConfigReader {
     namespace: RequestedNamespace,
     candidates: readonly DocumentView[],
   ): Promise<readonly DocumentView[]> {
-    const valid = await this.admission.validFallbacks(namespace, candidates, this.stopping.signal);
+    const checking = this.admission.validFallbacks(namespace, candidates, this.stopping.signal);
+    // The rejected release must not reach the cache meanwhile.
+    this.updated();
+    const valid = await checking;
     this.stopping.signal.throwIfAborted();
     return valid;
   }

@@ -76,6 +76,21 @@ describe('a cached release', () => {
     expect((await start(center, validator, Billing, withinMs)).value).toEqual({ max: 1 });
   });
 
+  it('is not replaced by a joint release while a slow validator checks it for a class', async () => {
+    const center = await cachedCenter(['billing', 'other']);
+    const cached = () =>
+      center.cache.states
+        .get('config/dev/shop')
+        ?.entries.map((row) => row.modRevision)
+        .toSorted();
+    const before = cached();
+    center.publish({ billing: { content: 'max: 9' }, other: { content: 'max: 9' } });
+    const slow: ConfigValidator = () =>
+      new Promise((resolve) => center.clock.setTimer(1_000, () => resolve([])));
+    expect((await start(center, slow, classOf('billing', 5))).value).toEqual({ max: 1 });
+    expect(cached()).toEqual(before);
+  });
+
   it('is as fresh as the connection while it replaces a rejected release', async () => {
     const center = await cachedCenter();
     center.publish({ billing: { content: 'max: 2' } });

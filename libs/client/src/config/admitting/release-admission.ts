@@ -115,7 +115,7 @@ export class ReleaseAdmission {
   /** Records the result of a class's start. @param failure the reason why it got no value. */
   noteStart(name: string, definition: { readonly name: string }, failure?: string): void {
     const state = this.states.get(name)!;
-    const isLate = this.context.isServing() && (!state.isGuardedByClass || state.classes().length > 0);
+    const isLate = this.isServed(state);
     if (failure !== undefined)
       state.failedStart = { definition, name: definition.name, reason: failure, isLate };
     else if (state.failedStart?.definition === definition) state.failedStart = undefined;
@@ -142,6 +142,9 @@ export class ReleaseAdmission {
     signal: AbortSignal,
   ): Promise<readonly DocumentView[]> {
     const valid: DocumentView[] = [];
+    const state = this.states.get(namespace.name)!;
+    const checks = this.isServed(state) ? 0 : 1;
+    state.fallbackChecks += checks;
     for (const view of candidates) {
       const { decided: parts } = namespace;
       const others = parts === undefined ? [] : this.returningWith({ namespace, parts }, view);
@@ -149,6 +152,7 @@ export class ReleaseAdmission {
       const violations = await this.validate({ views: () => views, kind: 'fallback' }, signal);
       if (violations.length === 0) valid.push(view);
     }
+    state.fallbackChecks -= checks;
     return valid;
   }
 
@@ -183,6 +187,10 @@ export class ReleaseAdmission {
   close(): void {
     this.validation?.abort();
     this.validation = undefined;
+  }
+
+  private isServed({ isGuardedByClass, classes }: RequestedNamespace): boolean {
+    return this.context.isServing() && (!isGuardedByClass || classes().length > 0);
   }
 
   /** While the application is starting, the namespaces that have applied a part of the rejected release fall back too. */

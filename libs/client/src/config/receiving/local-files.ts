@@ -28,7 +28,7 @@ const lookEveryMs = 5_000;
 /**
  * The files that an operator writes beside the application: pinned documents of the cache, and the override
  * file. They are checked at intervals. A file that cannot be used causes a warning, and its last good content
- * stays in force until the file is repaired or removed. An override file without any good content fails the start.
+ * still applies until the file is repaired or removed. An override file without any good content fails the start.
  */
 export class LocalFiles {
   /** Keyed by `app/namespace`. */
