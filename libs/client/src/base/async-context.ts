@@ -65,6 +65,9 @@ export function inSubscriberContext<T>(source$: Observable<T>): Observable<T> {
   });
 }
 
+/** Identifies the run of a job that the call chain comes from. */
+export const currentJobRun: AsyncLocalStorage<object> = new AsyncLocalStorage();
+
 const chainKey = Symbol.for('@conclave/client/held-chain');
 
 /** The locks of a call chain. It is on globalThis, so that two copies of the package see each other's locks. */

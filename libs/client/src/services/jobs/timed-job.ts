@@ -1,5 +1,4 @@
-import { AsyncLocalStorage } from 'node:async_hooks';
-import { inThisContext } from '../../base/async-context.js';
+import { currentJobRun, inThisContext } from '../../base/async-context.js';
 import { type Duration, durationMs } from '../../base/duration.js';
 import { ClosedError, InvalidArgumentError } from '../../base/errors.js';
 import { heldUntil } from '../../base/process-hold.js';
@@ -64,16 +63,13 @@ export interface TimedJobParts extends Pick<RunnerParts, 'name' | 'markers'>, Re
 /** Timers follow the monotonic clock, so they notice neither a jump of the wall clock nor a machine's sleep. */
 const timerMaxMs = 10_000;
 
-/** The run that the async call chain comes from. */
-const currentRun = new AsyncLocalStorage<object>();
-
 /** A job with its own timer, for applications without a scheduler. */
 export class TimedJob implements ScheduledJob {
   private readonly stopping = new AbortController();
   private readonly running = new AwaitedWork();
   /** Calls the function for a run, in the async context that has created the job. */
   private readonly call = inThisContext((token: object, run: JobRun) =>
-    currentRun.run(token, () => this.parts.work(run)),
+    currentJobRun.run(token, () => this.parts.work(run)),
   );
   private readonly ledger: JobLedger;
   private readonly runner: JobRunner;
@@ -130,7 +126,7 @@ export class TimedJob implements ScheduledJob {
   }
 
   private callersRuns(): readonly object[] {
-    const token = currentRun.getStore();
+    const token = currentJobRun.getStore();
     return token !== undefined && this.running.has(token) ? [token] : [];
   }
 
