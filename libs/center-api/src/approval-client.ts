@@ -6,7 +6,7 @@ import {
   type Protection,
 } from './approval.js';
 import { CenterError } from './failure.js';
-import { type CreateRollback, type ReleaseOutcome } from './release.js';
+import { type ReleaseOutcome } from './release.js';
 import { type EmergencyRestore } from './restore.js';
 import { type Rollout } from './rollout.js';
 import { type Trial } from './trial.js';
@@ -93,8 +93,11 @@ export class ApprovalClient {
     }
     const common = { env, comment: requested.comment, preflight };
     const { app, namespace, restores: to, secrets } = documents[0]!;
-    if (kind === 'rollback' && documents.length > 1)
-      return this.undoGroup(name, { ...common, app, namespace });
+    // Only 0.6.0 has stored such requests. Applying a part of one would need another approval.
+    if (kind === 'rollback' && documents.length > 1) {
+      const message = `request ${id} would undo a rollback of several namespaces, which only a restore can do; nothing was changed; withdraw it, and request a restore`;
+      throw new CenterError({ code: 'conflict', reason: 'redo', message });
+    }
     const bodies = {
       release: { ...common, allowMissingKeys, includeAborted, skipRollback, expectErrors, documents },
       rollout: { ...common, allowMissingKeys, expectErrors, documents, plan },
@@ -103,26 +106,6 @@ export class ApprovalClient {
       trial: { env, documents, ...target },
     };
     return this.requests.send('POST', `/${kind}s`, bodies[kind]);
-  }
-
-  /**
-   * Only an undo rolls back several namespaces. It must name the approved release, because the undo of a newer one
-   * needs no approval. A request that is still approved after the preview proves that the preview saw that release.
-   */
-  private async undoGroup(name: RequestName, rollback: CreateRollback): Promise<ReleaseOutcome> {
-    const undo = { ...rollback, skipFirstReleases: true };
-    const preview = await this.requests.send<ReleaseOutcome>('POST', '/rollbacks', { ...undo, dryRun: true });
-    const next = preview.documents.find(
-      ({ app, namespace }) => app === undo.app && namespace === undo.namespace,
-    );
-    if (next === undefined || (await this.get(name)).state !== 'approved') {
-      const message = `request ${name.id} has just changed; nothing was changed by this call; review it again`;
-      throw new CenterError({ code: 'conflict', message });
-    }
-    return this.requests.send('POST', '/rollbacks', {
-      ...undo,
-      seenRelease: String(BigInt(next.release) - 1n),
-    });
   }
 }
 

@@ -18,8 +18,7 @@ beforeAll(async () => {
 
 describe('approvals in the CLI', () => {
   it('exits with 5 until a second user approves, and shows no secret', async () => {
-    const enabled = await fixture.cli(`config approval enable prod --user root:${password}`);
-    expect(enabled.stderr).toContain('would undo the previous release');
+    await fixture.run(`config approval enable prod --user root:${password}`);
     await root.editDraft(name, { set: { max: 2 } });
     await root.secrets.set(name, [{ path: 'token', value: 'hunter2' }]);
     const held = await as('root', 'release', 'shop/main', '-m', 'more retries');

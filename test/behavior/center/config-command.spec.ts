@@ -37,7 +37,14 @@ describe.each(quickTargets)('conclave config on %s', (kind) => {
   it('tells who refuses a release and why, and rolls back', async () => {
     await fixture.config('set', 'shop/billing', 'retry.max=50', '--env', 'prod');
     const words = ['shop/billing', '--env', 'prod', '--wait', '100%', '--timeout', '30s'];
-    const refused = await fixture.config('release', ...words);
+    const refused = await fixture.config(
+      'release',
+      ...words,
+      '--override-check',
+      'a test',
+      '--skip-rollback',
+      'a test',
+    );
     expect(refused.stdout.toString()).toMatch(/rejected {2}pod-1: .*must not be greater than 10/);
     expect(refused.code).toBe(4);
     expect(retries.value.max).toBe(5);

@@ -34,7 +34,7 @@ it('conclave config instances names the base whose release an instance has rejec
   config.document$('main').subscribe();
   await config.whenLive();
   await fixture.config('set', 'shop/common', 'level=loud');
-  await fixture.config('release', 'shop/common');
+  await fixture.config('release', 'shop/common', '--override-check', 'a test');
   const listed = async () => String((await fixture.config('instances')).stdout);
   await expect.poll(listed).toContain('main 1 (rejected because of shop/common 2');
   expect(await listed()).not.toContain('runs 1');

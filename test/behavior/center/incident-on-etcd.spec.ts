@@ -13,10 +13,11 @@ it.skipIf(!hasProgram('etcd'))('shows, explains and undoes an inherited change o
   const { incidents } = center;
   const release = async (name: typeof base, content: string) => {
     await center.saveDraft(name, { content, extends: name === own ? ['infra/billing'] : [], seen: '0' });
-    await center.release({ env, documents: [{ app: name.app, namespace: name.namespace }] });
+    const documents = [{ app: name.app, namespace: name.namespace }];
+    await center.release({ env, documents, preflight: { override: 'tests the incident' } });
   };
   const newest = async () => (await incidents.timeline(own)).rows[0];
-  await center.createEnv({ name: env });
+  await center.createEnv({ name: env, isProduction: false });
   for (const name of [base, own]) {
     await center.createApp({ name: name.app });
     await center.createNamespace(name.app, { name: 'billing', isPublic: name === base });

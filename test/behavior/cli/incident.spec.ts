@@ -211,7 +211,7 @@ it('rejects an unknown instance name as a usage error', async () => {
   expect(await config('explain pay nobody', { code: 2 })).toContain('nobody');
 });
 
-it('applies an approved rollback of several namespaces as a whole', async () => {
+it('redoes several namespaces as a whole, with the approved restore that a second rollback names', async () => {
   const team = await fixture.addTeam('mail');
   const names = ['first', 'second'].map((namespace) => ({ env, app: 'mail', namespace }));
   for (const { namespace } of names) await team.admin.createNamespace('mail', { name: namespace });
@@ -220,35 +220,12 @@ it('applies an approved rollback of several namespaces as a whole', async () => 
     await team.release(env, 'first', 'second');
   }
   await team.releaser.rollback(names[1]);
-  await expect(team.releaser.rollback(names[1])).rejects.toThrow('awaits approval');
+  const second = await config('rollback mail/second', { user: 'mail-releaser', code: 3 });
+  await config(/`conclave config (.*)`/.exec(second)![1], { user: 'mail-releaser', code: 5 });
   const { requests } = await team.approver.approvals.list(env);
-  const request = requests.find(({ kind }) => kind === 'rollback')!;
-  const shown = await config(`approval show ${request.id}`, { user: 'mail-releaser' });
-  for (const { namespace } of names) expect(shown).toContain(`restores release 2 of mail/${namespace}`);
+  const request = requests.find(({ kind, restore }) => kind === 'restore' && restore?.app === 'mail')!;
   await team.approver.approvals.approve(request);
   await config(`approval apply ${request.id}`, { user: 'mail-releaser' });
-  for (const name of names) expect(await team.viewer.releases(name)).toHaveLength(4);
-});
-
-it('does not undo a release that overtakes an approved rollback of several namespaces', async () => {
-  const team = await fixture.addTeam('news');
-  const names = ['first', 'second'].map((namespace) => ({ env, app: 'news', namespace }));
-  const release = async (version: number): Promise<void> => {
-    for (const name of names) await team.editor.editDraft(name, { set: { version } });
-    await team.release(env, 'first', 'second');
-  };
-  for (const { namespace } of names) await team.admin.createNamespace('news', { name: namespace });
-  for (const version of [1, 2]) await release(version);
-  await team.releaser.rollback(names[0]);
-  await expect(team.releaser.rollback(names[0])).rejects.toThrow('awaits approval');
-  const { approvals } = team.releaser;
-  const request = (await approvals.list(env)).requests.find(({ kind }) => kind === 'rollback')!;
-  const approved = await team.approver.approvals.approve(request);
-  vi.spyOn(approvals, 'get').mockImplementationOnce(async () => {
-    await release(3);
-    return approved;
-  });
-  await expect(approvals.apply(request)).rejects.toThrow('has just changed');
   for (const name of names) expect(await team.viewer.releases(name)).toHaveLength(4);
 });
 

@@ -87,5 +87,10 @@ it('warns that a secret which a rollback restores may have been revoked', async 
     expect(await fixture.run(`config rollback bank/main${flags}`)).toMatch(
       /^warning: .* earlier value of password; .* may have been revoked/m,
     );
-  expect(await fixture.run('config rollback bank/main --to 1')).not.toContain('revoked');
+  expect(await fixture.run('config rollback bank/main --to 1', 3)).toContain(
+    '--keep-secrets or --restore-secrets',
+  );
+  expect(await fixture.run('config rollback bank/main --to 1 --keep-secrets')).not.toMatch(
+    /revoked|password/,
+  );
 });

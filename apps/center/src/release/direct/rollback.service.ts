@@ -264,9 +264,11 @@ function redoError(
   const ofRollback =
     group === undefined ? alone : `${alone} for this namespace alone; for all of them, ${wholeApp}`;
   const [undone, remedy] =
-    restore === undefined ? ['rolled back by', ofRollback] : ['undone by the restore in', wholeApp];
+    restore === undefined
+      ? ['has already been rolled back by release', ofRollback]
+      : ['has already been undone by the restore in release', wholeApp];
   const message =
-    `release ${basedOn} of ${refText(id)} has already been ${undone} release ${number}, and this rollback would bring it back; ` +
+    `release ${basedOn} of ${refText(id)} ${undone} ${number}, and this rollback would bring it back; ` +
     `nothing was changed; if you want that, ${remedy}`;
   return new CenterError({ code: 'conflict', reason: 'redo', message });
 }

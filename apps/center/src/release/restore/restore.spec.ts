@@ -307,7 +307,9 @@ describe('an emergency restore', () => {
   it('is blocked by a rejection only where preflight is enforced, unlike another restore', async () => {
     await world.publish('shop/main', 'retries: 5\n');
     const { client } = await world.instance('shop', 'main', {});
-    client.config.addValidator((_, { purpose }) => (purpose === 'preflight' ? ['too few retries'] : []));
+    client.config.addValidator((documents) =>
+      documents.get('main')?.tree['retries'] === 5 ? [] : ['too few retries'],
+    );
     const rejected = { reason: 'preflight-rejected' };
     const enforce = (enforcePreflight: boolean) =>
       world.center.catalogue.changeEnv(root, env, { enforcePreflight });
