@@ -1,6 +1,6 @@
 import { compare } from '@conclave/client';
 import { checkNotesPrefix, type VerdictRow } from '@conclave/config-model';
-import { BehaviorSubject, filter, firstValueFrom, merge, type Observable } from 'rxjs';
+import { BehaviorSubject, filter, firstValueFrom, merge, type Observable, type Subscription } from 'rxjs';
 import { type CenterClock } from '../../platform/runtime/runtime.js';
 import { after } from '../../platform/runtime/timing.js';
 import { type BegunChecks, isSameProcess, type Note, noteIdsOf } from './begun-checks.js';
@@ -48,6 +48,8 @@ export class GroupAttempt {
   private readonly noteKey: string;
   private readonly isOverdue = new BehaviorSubject(false);
   private readonly overdue$ = this.isOverdue.pipe(filter(Boolean));
+  /** Begins once the first instance has the check, so that a slow write does not use up the time for a response. */
+  private deadline: Subscription | undefined;
   private untried: readonly GroupTarget[];
 
   constructor(
@@ -80,7 +82,6 @@ export class GroupAttempt {
 
   /** Returns the instance that had the check last. */
   private async askInTurn(first: GroupTarget | undefined): Promise<GroupTarget | undefined> {
-    const timer = after(this.context.clock, this.context.waitMs).subscribe(() => this.isOverdue.next(true));
     try {
       let target = first ?? this.untried[0];
       while (target !== undefined) {
@@ -90,15 +91,16 @@ export class GroupAttempt {
       }
       return target;
     } finally {
-      timer.unsubscribe();
+      this.deadline?.unsubscribe();
     }
   }
 
   /** Returns the next instance if it has withdrawn the check from this one. */
   private async ask(target: GroupTarget): Promise<GroupTarget | undefined> {
-    const { check, clock, isDryRun } = this.context;
+    const { check, clock, isDryRun, waitMs } = this.context;
     this.untried = this.untried.filter(({ name }) => name !== target.name);
     await check.send([target], { id: this.noteIds.ofGroup, keepMs: isDryRun ? dryRunNoteMs : 0 });
+    this.deadline ??= after(clock, waitMs).subscribe(() => this.isOverdue.next(true));
     const over$ = merge(check.response$(target), this.overdue$);
     const isOver = (): boolean => this.isOverdue.value || hasResponded(check.verdicts, target);
     for (;;) {
