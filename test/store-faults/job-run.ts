@@ -37,7 +37,7 @@ interface JobResult extends Recording {
 
 /** Injects every fault into a job's work, at all positions or at a seeded one. */
 export async function checkJob(subject: JobSubject, allPositions: boolean): Promise<Report> {
-  const { name, scenario } = subject;
+  const { scenario } = subject;
   const control = await runJob(subject, {});
   checkControl(scenario, control);
   const injections = jobFaults.flatMap((fault) => {
@@ -51,7 +51,7 @@ export async function checkJob(subject: JobSubject, allPositions: boolean): Prom
   const violations: string[] = [];
   for (const [title, disturbance] of disturbances) {
     const result = await runJob(subject, disturbance);
-    const broken = [...duringFault(name, disturbance, result), ...afterFault(result, control)];
+    const broken = [...duringFault(jobsOf(subject), disturbance, result), ...afterFault(result, control)];
     violations.push(...broken.map((rule) => `${title}: ${rule}`));
   }
   return { injections: disturbances.length, violations };
@@ -66,14 +66,20 @@ function checkControl({ denied, observe }: JobScenario, control: JobResult): voi
   if (observe !== undefined && observed.length === 0) throw new Error('the control has no result to observe');
 }
 
-function duringFault(name: JobName, { injection }: Disturbance, result: JobResult): string[] {
+function jobsOf({ name, scenario: { alsoTriggers } }: JobSubject): readonly JobName[] {
+  return alsoTriggers === undefined ? [name] : [name, alsoTriggers];
+}
+
+function duringFault(names: readonly JobName[], { injection }: Disturbance, result: JobResult): string[] {
   const { failed, deniedReads, state, logged } = result;
   if (failed.length + deniedReads === 0) return ['the fault did not fire'];
   if (injection !== undefined && !isPermanent(injection.fault))
     return logged.map((line) => `it logged: ${line}`);
   // A lease that cannot be revoked expires, so no work is left.
   if (injection !== undefined && failed.every(({ kind }) => kind === 'lease revocation')) return [];
-  const hasLogged = logged.some((line) => line.startsWith(`the background job ${name} failed`));
+  const hasLogged = logged.some((line) =>
+    names.some((name) => line.startsWith(`the background job ${name} failed`)),
+  );
   return [
     ...(state === 'failing' ? [] : [`its state is ${state} while the fault lasts`]),
     ...(hasLogged ? [] : ['it logged nothing']),
@@ -105,9 +111,10 @@ async function runJob(subject: JobSubject, disturbance: Disturbance): Promise<Jo
 async function runScenario(
   stage: FaultyWorld,
   injector: Injector,
-  { name, scenario }: JobSubject,
+  subject: JobSubject,
   { injection, denied }: Disturbance,
 ): Promise<JobResult> {
+  const { scenario } = subject;
   const { world, connection } = stage;
   const jobs = world.center.app.get(Jobs);
   for (const step of scenario.before) await stage.perform(step);
@@ -116,7 +123,10 @@ async function runScenario(
   connection.deny(denied);
   for (const step of scenario.trigger) await stage.perform(step);
   await stage.advance((scenario.seconds + retrySeconds) * 1_000);
-  const stateNow = (): JobResult['state'] => jobs.statuses().find((each) => each.name === name)?.state;
+  const stateNow = (): JobResult['state'] => {
+    const states = jobsOf(subject).map((name) => jobs.statuses().find((each) => each.name === name)?.state);
+    return states.includes('failing') ? 'failing' : states[0];
+  };
   // A job reports this state during a campaign, also one that is about to fail.
   if (stateNow() === 'standby') await stage.advance(1_000);
   const during = { ...injector.stop(), state: stateNow(), logged: world.defects.map(String) };

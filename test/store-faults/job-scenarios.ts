@@ -36,6 +36,8 @@ export interface JobScenario {
   readonly seconds: number;
   /** For a job that does not write: the calls to deny. */
   readonly denied?: readonly ('reads' | 'watches')[];
+  /** Another job for which the trigger makes work due. A fault that hits its writes must show in its state and log. */
+  readonly alsoTriggers?: JobName;
   readonly hasIndex?: true;
   /** Describes the part of the result that is not in the store. */
   readonly observe?: (stage: FaultyWorld) => Promise<readonly string[]> | readonly string[];
@@ -166,6 +168,7 @@ const writing = {
       title: 'end a trial after a release',
       before: [...withInstance, startTrial],
       trigger: [release],
+      alsoTriggers: 'verdicts',
       seconds: 1,
     },
     {

@@ -305,6 +305,7 @@ describe('instances', () => {
       pending: 1,
       rejected: 1,
       unconfirmed: 1,
+      hasObservedFailure: true,
       laggards: [
         { instance: 'two', state: 'rejected', error: 'max: too high' },
         { instance: 'three', state: 'pending' },

@@ -5,6 +5,7 @@ import { type ConclaveClient } from '@conclave/client';
 import { fakeConclave } from '@conclave/client/testing';
 import { auditKey, decodeRelease, encodeAudit, encodeRelease, releaseKey } from '@conclave/config-model';
 import { afterEach, describe, expect, it, vi } from 'vitest';
+import { openVerdictRoot } from '../../fleet/verdict/verdict-row.js';
 import { StoreWriter } from '../../platform/store/store-writer.js';
 import { openTestCenter, person, type TestCenter, userWith } from '../../testing/test-center.js';
 import { openIndexDatabase } from '../index/index-database.js';
@@ -48,6 +49,11 @@ async function release(id: typeof shop, content: string, comment = '') {
   await center.releases.release(root, { env, documents: [id], comment });
 }
 
+/** A verdict adds an audit entry, some time after its release. */
+const concluded = () =>
+  expect
+    .poll(async () => (await client.kv.range(openVerdictRoot, { prefix: true })).entries, { timeout: 30_000 })
+    .toEqual([]);
 const indexed = () =>
   expect.poll(async () => (await center.audit.find(root, {})).isIndexing, { timeout: 30_000 }).toBe(false);
 const comments = (entries: readonly { comment: string }[]) =>
@@ -58,6 +64,7 @@ describe("a team's pages", () => {
     await open({ hasIndex });
     await release(shop, 'a: 1\n', 'first');
     await release(shop, 'a: 2\n', 'second');
+    await concluded();
     const alone = await center.activity.list(ann, env);
     const audit = center.app.get(StoreWriter);
     for (let count = 0; count < 350; count += 1)
@@ -112,6 +119,7 @@ describe("a team's pages", () => {
   it("hide other teams' entries after their releases are pruned, and entries about users", async () => {
     await open({ releases: 1 });
     for (let step = 0; step < 4; step += 1) await release(pay, `a: ${step}\n`, 'incident');
+    await concluded();
     await center.app.get(StoreWriter).record(root.actor, { action: 'user-created', subject: 'li' });
     await indexed();
     const actions = ['namespace-created', 'app-created', 'env-created'];

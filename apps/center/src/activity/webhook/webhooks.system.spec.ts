@@ -77,7 +77,7 @@ describe('webhook delivery', () => {
     await catalogue.createNamespace(ann, 'mail', { name: 'main' });
     await drafts.save(ann, main, { content: 'version: 7\n', seen: '0', extends: ['shop/limits'] });
     await releases.release(ann, { env: 'prod', documents: [main] });
-    const receiver = await subscribe({ apps: ['mail'] });
+    const receiver = await subscribe({ apps: ['mail'], events: ['release.published'] });
     await world.release({ version: 2 }, [limits]);
     await world.release({ level: 'debug' }, [limits]);
     await world.release({ version: 8 }, [main]);
@@ -86,11 +86,13 @@ describe('webhook delivery', () => {
       { namespaces: [], affected: [{ app: 'mail', namespace: 'main' }] },
       { namespaces: [{ app: 'mail' }] },
     ]);
+    await world.conclave.advance('2s');
+    const verdicts = await subscribe({ name: 'verdicts', apps: ['mail'], events: ['release.concluded'] });
     await world.edit({ level: 'info' }, [limits]);
-    await releases.release(ann, { env: 'prod', documents: [limits], policy: {} });
+    await releases.release(ann, { env: 'prod', documents: [limits] });
     await world.conclave.advance('1s');
-    await eventually(delivery).toMatchObject({ delivered: 4 });
-    expect(receiver.messages[3]?.payload).toMatchObject({
+    await eventually(async () => verdicts.messages).toHaveLength(1);
+    expect(verdicts.messages[0]?.payload).toMatchObject({
       type: 'release.concluded',
       data: { verdict: 'untested', affected: [{ app: 'mail' }] },
     });

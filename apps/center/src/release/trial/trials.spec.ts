@@ -70,10 +70,10 @@ afterEach(async () => {
 const running = (): readonly number[] => refs.map(({ value }) => value.max);
 const drafted = (max: number) => center.drafts.edit(ann, billing, { set: { max } });
 const trials = () => center.trials.list(ann, 'prod');
-const lastDone = async () => {
-  const [newest] = await center.activity.list(ann, 'prod');
-  return newest;
-};
+/** Verdicts are audited at any time after their release. */
+const activity = async () =>
+  (await center.activity.list(ann, 'prod')).filter(({ action }) => action !== 'release-concluded');
+const lastDone = async () => (await activity())[0];
 
 describe('a trial', () => {
   it('runs on one instance, reports its state, and can be ended', async () => {
@@ -124,7 +124,7 @@ describe('a trial', () => {
       (await client.kv.range('/conclave/config/prod/shop/limits/gray/', { prefix: true })).entries,
     ).toEqual([]);
     // Both entries have the same time.
-    const done = (await center.activity.list(ann, 'prod')).slice(0, 2).map(({ action }) => action);
+    const done = (await activity()).slice(0, 2).map(({ action }) => action);
     expect(done.sort()).toEqual(['released', 'trial-ended']);
   });
 
