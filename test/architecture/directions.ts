@@ -110,7 +110,7 @@ const sdkDirections: readonly Direction[] = [
   {
     folder: `${sdk}/services`,
     mayImport: sdkFolders('base', 'kv', 'lease', 'watch', 'concurrency'),
-    packages: [model, 'rxjs', 'node:async_hooks', buffer],
+    packages: [model, 'rxjs', buffer],
   },
   { folder: `${sdk}/config`, mayImport: configBase, packages: configPackages },
   ...configDirections,

@@ -35,7 +35,7 @@ export class HttpRequester {
 
   /** An error with `syscall: 'connect'` means that nothing was sent. */
   async send(url: URL, { body, ...request }: HttpRequest): Promise<HttpResponse> {
-    // An `import` would load TLS for every URL, and since Node.js 22 also the built-in `fetch`.
+    // An `import` would load TLS for every URL, and also the built-in `fetch`.
     const http = process.getBuiltinModule(url.protocol === 'https:' ? 'node:https' : 'node:http');
     const agent =
       this.agents.get(url.protocol) ?? new http.Agent({ ...this.tls, keepAlive: true, timeout: keepAliveMs });

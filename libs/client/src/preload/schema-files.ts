@@ -1,5 +1,5 @@
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { existsSync, globSync, readFileSync } from 'node:fs';
+import { basename, resolve } from 'node:path';
 import { InvalidArgumentError } from '../base/errors.js';
 import { ExitAttempt, withoutExitAsync } from '../base/exit-guard.js';
 import { type Environment } from '../process/marks.js';
@@ -108,23 +108,12 @@ function filesNamedBy(name: string, root: string): readonly SchemaFile[] {
   });
 }
 
-/** Node 20 has no glob function. `*` matches within a name, and `**` any number of folders. */
+/** The compiled files outside `node_modules` that match a pattern. */
 function matchesOf(pattern: string, root: string): string[] {
-  const parts = pattern.split('/');
-  const fixed = parts.findIndex((part) => part.includes('*'));
-  const folder = resolve(root, parts.slice(0, fixed).join('/'));
-  const source = parts
-    .slice(fixed)
-    .map((part) =>
-      part === '**' ? '(/[^/]+)*' : `/${part.replace(/[^\w*]/g, '\\$&').replace(/\*+/g, '[^/]*')}`,
-    );
-  const wanted = new RegExp(`^${source.join('')}$`);
-  const all = existsSync(folder) ? readdirSync(folder, { recursive: true, encoding: 'utf8' }) : [];
-  return all
-    .map((path) => `/${path.replaceAll('\\', '/')}`)
-    .filter((path) => wanted.test(path) && /\.[cm]?js$/.test(path) && !path.includes('/node_modules/'))
+  return globSync(pattern, { cwd: root, exclude: (path) => basename(path) === 'node_modules' })
+    .filter((path) => /\.[cm]?js$/.test(path))
     .sort()
-    .map((path) => join(folder, path));
+    .map((path) => resolve(root, path));
 }
 
 function mentionsRegisterAs(path: string): boolean {

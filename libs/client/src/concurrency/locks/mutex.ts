@@ -200,7 +200,7 @@ export class DistributedMutex {
     const handle$ = new Observable<LockHandle>((subscriber) => {
       const stop = new AbortController();
       const { signal, wait, onQueued } = options;
-      // In Node.js 20, `AbortSignal.any` would leave a reference in the caller's signal for each subscription.
+      // `AbortSignal.any` would leave a reference in the caller's signal for each subscription.
       const cancel = (): void => stop.abort(signal?.reason);
       if (signal?.aborted === true) cancel();
       subscriber.add(whenAborted(signal, cancel));

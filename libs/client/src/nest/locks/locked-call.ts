@@ -82,7 +82,7 @@ export class LockedCall {
     const { stopping, site, elections } = this.context;
     elections.assertHeld();
     this.hasBegun = true;
-    // In Node.js 20, `stopping` keeps a reference for each combined signal, for as long as the application runs.
+    // `stopping` keeps a reference for each combined signal, and lasts as long as the application.
     const isCombined = handle !== undefined && hasMark(site, 'stopSignal');
     const stopSignal = isCombined ? AbortSignal.any([stopping, handle.signal]) : stopping;
     return this.call.proceed({ heldLock: handle, stopSignal });

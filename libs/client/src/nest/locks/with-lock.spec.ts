@@ -119,7 +119,7 @@ describe('@WithLock', () => {
     expect(world.store.keys()).toEqual([]);
   });
 
-  it('combines no signals for a method without @StopSignal, because Node.js 20 would never free them', async () => {
+  it('combines no signals for a method without @StopSignal, because each one costs memory', async () => {
     const [a] = (await instances(1)) as [Billing];
     const any = vi.spyOn(AbortSignal, 'any');
     onTestFinished(() => any.mockRestore());

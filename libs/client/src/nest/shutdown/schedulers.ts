@@ -19,7 +19,7 @@ interface SchedulePackage {
 /** The calls of scheduled methods that are stopped together. */
 class Runs {
   private readonly stopping = new AbortController();
-  /** In Node.js 20, a signal keeps a reference for each combined one, so calls with the same signal share the result. */
+  /** A signal keeps a reference for each combined one, so calls with the same signal share the result. */
   private readonly combined = new WeakMap<AbortSignal, AbortSignal>();
 
   signalFor(signal: AbortSignal): AbortSignal {
