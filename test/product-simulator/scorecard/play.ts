@@ -1,6 +1,5 @@
 import { type CreateRelease } from '@conclave/center-api';
 import { RolloutService } from '../../../apps/center/src/release/rollout/rollout.service.js';
-import { EnvPolicyService } from '../../../apps/center/src/release/verdict/env-policy.service.js';
 import { VerdictService } from '../../../apps/center/src/release/verdict/verdict.service.js';
 import { person } from '../../../apps/center/src/testing/test-center.js';
 import { type Scenario } from './scenario.js';
@@ -20,6 +19,8 @@ const rolloutPlan = { steps: ['1', '100%'], bakeMs: 60_000 };
 export interface Result {
   /** `stopped`: rolled back, aborted or paused. `open`: nothing was decided in 20 minutes. */
   readonly outcome: 'stopped' | 'kept' | 'open';
+  /** True when the command of a direct release exits with 4, whether or not the release is rolled back. */
+  readonly exitsWithFailure?: boolean;
   /** The verdict or the rollout's state, with its reason. */
   readonly detail: string;
   readonly afterMs: number;
@@ -41,7 +42,7 @@ export async function play(scenario: Scenario, { print, plant }: PlayOptions = {
     plant?.(site);
     await prepare(site, scenario);
     const changedAt = site.time.now;
-    const read = await (scenario.method === 'direct' ? releaseDirectly : rollOut)(site, scenario);
+    const read = await (scenario.method === 'direct' ? releaseDirectly : rollOut)(site);
     let decided: Decided | undefined;
     while (decided === undefined && site.time.now - changedAt < limitMs) {
       await site.time.advance(pollMs);
@@ -82,7 +83,8 @@ async function prepare(site: Site, scenario: Scenario): Promise<void> {
   }
   await time.advance(warmUpMs);
   if (broken === undefined) return;
-  await release(site, 'broken');
+  // The scenario needs this harm to last.
+  await release(site, 'broken', { skipRollback: 'a planned failure' });
   await time.advance(broken.forMs);
   if (undoneForMs === undefined) return;
   await release(site, 'first');
@@ -102,18 +104,17 @@ async function edit(site: Site, mode: string): Promise<void> {
 
 type Read = () => Promise<Decided | undefined>;
 
-async function releaseDirectly(site: Site, { usesDefault }: Scenario): Promise<Read> {
+async function releaseDirectly(site: Site): Promise<Read> {
   const { app: center } = site.center;
-  if (usesDefault)
-    await site.complete(center.get(EnvPolicyService).change(user, env, { rollbackOnFailure: true }));
-  const number = await release(site, 'changed', usesDefault ? {} : { policy: { rollBack: true } });
+  const number = await release(site, 'changed');
   return async () => {
     const verdict = (await center.get(VerdictService).read(user, subject, BigInt(number))).verdict!;
     const { state, rollback, notRolledBack = '' } = verdict;
     if (state === 'pending') return undefined;
     site.note(JSON.stringify([verdict.documents, verdict.work?.findings]));
     const outcome = rollback === undefined ? 'kept' : 'stopped';
-    return { outcome, detail: `${state} ${notRolledBack}`.trim() };
+    const exitsWithFailure = state !== 'working' && state !== 'untested';
+    return { outcome, exitsWithFailure, detail: `${state} ${notRolledBack}`.trim() };
   };
 }
 

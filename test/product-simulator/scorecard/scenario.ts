@@ -79,8 +79,6 @@ export interface Scenario {
   readonly seed: number;
   readonly kind: Kind;
   readonly method: (typeof methods)[number];
-  /** True for the environment's default, and false for `--rollback-on-failure`. */
-  readonly usesDefault: boolean;
   readonly fleet: Fleet;
   /** The harmful release that a hotfix or a second attempt follows, and how long it runs. */
   readonly broken?: { readonly effect: Effect; readonly forMs: number } | undefined;
@@ -109,7 +107,6 @@ export function scenarioOf(seed: number): Scenario {
     seed,
     kind,
     method,
-    usesDefault: draw.chance(0.5),
     fleet,
     ...changeOf(kind, fleet, draw),
     incident,

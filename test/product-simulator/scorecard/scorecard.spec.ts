@@ -30,7 +30,9 @@ it('counts a harmful release that a center without counts keeps', async () => {
     plant: ({ center }) => wrap(center.app.get(RequestProbes), 'totals', () => Promise.resolve(new Map())),
   });
   expect(isMisjudged(each)).toBe(true);
-  expect(tableOf([each])).toContain('| failing requests | 0 of 1 (0.0%) | 0 of 0 (0.0%) | 0 of 1 (0.0%) |');
+  expect(tableOf([each])).toContain(
+    '| failing requests | 0 of 1 (0.0%) | 0 of 0 (0.0%) | 0 of 1 (0.0%) | 0 of 1 (0.0%) |',
+  );
 });
 
 it('counts a hotfix that a center which overlooks the outage rolls back', async () => {

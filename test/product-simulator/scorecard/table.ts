@@ -6,9 +6,10 @@ export interface Played {
   readonly result: Result;
 }
 
-/** An undecided change is wrong whatever its truth is. */
+/** A harmful change must be stopped, and any other must be kept and pass. An undecided change is always wrong. */
 export function isMisjudged({ scenario, result }: Played): boolean {
-  return result.outcome !== (kinds[scenario.kind].truth === 'harmful' ? 'stopped' : 'kept');
+  if (kinds[scenario.kind].truth === 'harmful') return result.outcome !== 'stopped';
+  return result.outcome !== 'kept' || result.exitsWithFailure === true;
 }
 
 export function describe({ scenario, result }: Played): string {
@@ -17,13 +18,19 @@ export function describe({ scenario, result }: Played): string {
   return `seed ${seed}: ${kind}, ${method}, ${circumstances}: ${result.outcome} after ${Math.round(result.afterMs / 1_000)} s (${result.detail})`;
 }
 
-/** A Markdown table of the changes that were rolled back, aborted or paused. */
+/** A Markdown table of the changes that were rolled back, aborted or paused, and of the releases that exit with 4. */
 export function tableOf(played: readonly Played[]): readonly string[] {
   const names = Object.keys(kinds) as Kind[];
   const rowOf = (title: string, included: readonly Kind[]): string => {
     const own = played.filter(({ scenario }) => included.includes(scenario.kind));
-    const byMethod = methods.map((method) => own.filter(({ scenario }) => scenario.method === method));
-    return `| ${[title, ...[...byMethod, own].map(cellOf)].join(' | ')} |`;
+    const [direct, rollouts] = methods.map((method) =>
+      own.filter(({ scenario }) => scenario.method === method),
+    );
+    const stopped = [direct, rollouts, own].map((each) =>
+      cellOf(each, ({ outcome }) => outcome === 'stopped'),
+    );
+    const failed = cellOf(direct, ({ exitsWithFailure }) => exitsWithFailure === true);
+    return `| ${[title, ...stopped, failed].join(' | ')} |`;
   };
   const rowsOf = (truth: Truth): readonly string[] => {
     const own = names.filter((name) => kinds[name].truth === truth);
@@ -31,8 +38,8 @@ export function tableOf(played: readonly Played[]): readonly string[] {
     return own.length === 1 ? rows : [...rows, rowOf(`**all ${truth}**`, own)];
   };
   return [
-    '| Change | Direct releases rolled back | Rollouts aborted or paused | Together |',
-    '|---|---|---|---|',
+    '| Change | Direct releases rolled back | Rollouts aborted or paused | Together | Direct releases that exit with 4 |',
+    '|---|---|---|---|---|',
     ...(['harmful', 'harmless', 'outage'] as const).flatMap(rowsOf),
     '',
     'Misjudged:',
@@ -52,7 +59,7 @@ function causesOf(played: readonly Played[]): readonly string[] {
     .map(([cause, count]) => `${String(count).padStart(5)}  ${cause}`);
 }
 
-function cellOf(played: readonly Played[]): string {
-  const stopped = played.filter(({ result }) => result.outcome === 'stopped').length;
-  return `${stopped} of ${played.length} (${((100 * stopped) / Math.max(1, played.length)).toFixed(1)}%)`;
+function cellOf(played: readonly Played[], counts: (result: Result) => boolean): string {
+  const count = played.filter(({ result }) => counts(result)).length;
+  return `${count} of ${played.length} (${((100 * count) / Math.max(1, played.length)).toFixed(1)}%)`;
 }
