@@ -43,6 +43,12 @@ describe('clusters in the simulator', () => {
     expect(violation?.message).toBeUndefined();
   });
 
+  it('serves on a member whose snapshot waits behind another one while flushes take seconds', async () => {
+    const { violation, network } = await runSeed(700_104, { members: 5 });
+    expect(violation?.message).toBeUndefined();
+    expect(network.states).toBeGreaterThan(1);
+  });
+
   it.each([
     ['several members change at once, again and again', 'joint-changes'],
     ['users lose and get rights', 'rights'],

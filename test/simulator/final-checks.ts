@@ -7,6 +7,7 @@ import { rangeRequest } from './clients/requests.js';
 import { type WatchClient } from './clients/watch-client.js';
 import { type HoldFleet } from './holds/hold-fleet.js';
 import { type JobFleet } from './jobs/job-fleet.js';
+import { type NetworkCounts } from './network/network-counts.js';
 import { electionMs } from './world/engine-settings.js';
 import { type Member } from './world/member.js';
 import { type Schedule } from './world/schedule.js';
@@ -26,8 +27,9 @@ export interface FinalParts {
   readonly holds: HoldFleet | undefined;
   /** The longest TTL of a lease. */
   readonly ttlMs: number;
-  /** The longest flush of a store. A snapshot for a member has to wait for one. */
+  /** The longest flush of a store. Healing does not shorten it. */
   readonly flushMs: number;
+  readonly networkCounts: NetworkCounts;
   /** True while a client waits for an answer. */
   isWaiting(): boolean;
 }
@@ -93,8 +95,19 @@ export class FinalChecks {
     const isLeft = (): boolean => !this.parts.log.configuration.isJoint;
     await this.within('R11', 'the joint configuration was left', startBoundMs, isLeft);
     if (this.parts.members.length === 1) return;
-    const end = this.parts.schedule.now + startBoundMs;
-    for (const member of this.voters) await this.answers(member, end);
+    const deadline = this.readDeadline();
+    for (const member of this.voters) await this.answers(member, deadline);
+  }
+
+  /**
+   * The leader sends one snapshot at a time, and each waits for the flush in progress and then for its own. So each
+   * snapshot postpones the deadline by two flushes. A follower needs only one, so more snapshots add nothing.
+   */
+  private readDeadline(): () => number {
+    const { schedule, networkCounts, flushMs } = this.parts;
+    const end = schedule.now + startBoundMs;
+    const earlier = networkCounts.states;
+    return () => end + 2 * flushMs * Math.min(networkCounts.states - earlier, this.members.length - 1);
   }
 
   /** The present members of the cluster. */
@@ -125,10 +138,10 @@ export class FinalChecks {
     for (const member of members) if (member.isUp && !member.isMember) member.retire();
   }
 
-  /** Checks that a member answers a linearizable read before `end`. The read is repeated until then. */
-  private async answers(member: Member, end: number): Promise<void> {
+  /** Checks that a member answers a linearizable read before the deadline. The read is repeated until then. */
+  private async answers(member: Member, deadline: () => number): Promise<void> {
     const { schedule, operator } = this.parts;
-    const left = (): number => Math.max(0, end - schedule.now);
+    const left = (): number => Math.max(0, deadline() - schedule.now);
     for (;;) {
       let outcome: string | undefined;
       operator.home.stay(member);

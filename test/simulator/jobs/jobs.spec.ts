@@ -27,6 +27,10 @@ describe('scheduled jobs of the production client in the simulator', () => {
     },
   );
 
+  it('recover when three instances compete for a job of every second on a slow network', async () => {
+    expect((await runSeed(700_169, options)).violation?.message).toBeUndefined();
+  });
+
   it('do the same for the same seed', async () => {
     const [{ seed, hash }] = results;
     expect((await runSeed(seed, options)).hash).toBe(hash);
