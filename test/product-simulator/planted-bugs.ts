@@ -26,6 +26,7 @@ import { type RolloutRow } from '../../apps/center/src/release/rollout/rollout-r
 import { RolloutStarts } from '../../apps/center/src/release/rollout/rollout-starts.js';
 import { type TestCenter } from '../../apps/center/src/testing/test-center.js';
 import { type PlantedBug } from './planted-bug.js';
+import { defaultBugs } from './planted-default-bugs.js';
 import { outcomeBugs } from './planted-outcome-bugs.js';
 import { nameOf } from './world/cast.js';
 import { wrap } from './wrap-method.js';
@@ -119,7 +120,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   },
   {
     name: 'release-skips-preflight',
-    signature: 'enforced/unchecked-release',
+    signature: 'rejection/unchecked-release',
     seed: 1005,
     operations: 7,
     center: ({ app }) => wrap(app.get(PreflightCheck), 'check', () => Promise.resolve()),
@@ -336,5 +337,6 @@ export const plantedBugs: readonly PlantedBug[] = [
       });
     },
   },
+  ...defaultBugs,
   ...outcomeBugs,
 ];

@@ -6,12 +6,16 @@ import { type Decision } from '../../apps/center/src/release/verdict/decision.js
 import { VerdictWrites } from '../../apps/center/src/release/verdict/verdict-writes.js';
 import { type TestCenter } from '../../apps/center/src/testing/test-center.js';
 import { type RestartGate } from '../../apps/cli/src/run/restart-gate.js';
+import { script } from './operations/script.js';
 import { type PlantedBug } from './planted-bug.js';
 import { type World } from './world/world.js';
 import { wrap } from './wrap-method.js';
 
+/** In production, the bake of every release delays a revocation. */
+const withoutBake = { env: 'dev', name: 'blog/main' };
+
 /** Replaces each decision for which `change` returns another. */
-function decides(change: (decision: Decision) => Decision | false): (center: TestCenter) => void {
+export function decides(change: (decision: Decision) => Decision | false): (center: TestCenter) => void {
   return ({ app }) =>
     wrap(app.get(VerdictWrites), 'conclude', (conclude, stored, decision, ...rest) =>
       conclude(stored, change(decision) || decision, ...rest),
@@ -77,7 +81,7 @@ export const outcomeBugs: readonly PlantedBug[] = [
     name: 'draining-pools-ignored',
     signature: 'outcomes/revoked-while-in-use',
     seed: 5,
-    operations: 2,
+    operations: script(withoutBake, ['start-pooled'], ['rotate-password'], ['wait', { seconds: 7 }]),
     client: ({ config }) => {
       const { resources } = internalsOf(config)!;
       wrap(resources, 'stateOf', (stateOf, ...args) => stateOf(...args) && 'closed');
@@ -114,7 +118,12 @@ export const outcomeBugs: readonly PlantedBug[] = [
     name: 'lazy-client-counts-as-tested',
     signature: 'outcomes/revoked-without-success',
     seed: 67,
-    operations: 3,
+    operations: script(
+      withoutBake,
+      ['start-pooled'],
+      ['rotate-login', { login: 'apiKey', quality: 'wrong' }],
+      ['await-drain'],
+    ),
     client: ({ config }) => wrap(internalsOf(config)!.resources, 'isTested', () => true),
   },
   {
@@ -165,6 +174,17 @@ export const outcomeBugs: readonly PlantedBug[] = [
     operations: 5,
     center: concludesEarly(
       (row) => row.bake !== undefined && { row: { ...row, state: 'working' }, toRollBack: [] },
+    ),
+  },
+  {
+    name: 'cut-off-bake-counts-as-working',
+    signature: 'verdicts/false-success',
+    seed: 1130208,
+    operations: 4,
+    center: decides(
+      ({ row }) =>
+        row.state === 'untested' &&
+        row.bake?.isRestarted === true && { row: { ...row, state: 'working' }, toRollBack: [] },
     ),
   },
   {

@@ -13,6 +13,7 @@ import {
   routineOf,
   verdictPlanOf,
 } from './operations/plan.js';
+import { script } from './operations/script.js';
 import { variableKinds } from './operations/variables.js';
 import { operationsFor } from './planted-bug.js';
 import { plantedBugs } from './planted-bugs.js';
@@ -94,10 +95,23 @@ it.each([
   [81, 176],
   [92, 107],
   [7979, 47],
+  // It also has a rejection that arrives while the write of its check awaits a lost response.
   [1200273, 80],
 ])('seed %i stays free of violations', async (seed, count) => {
   const operations = routineOf(seed, count);
   expect((await run({ seed, operations })).violations).toEqual([]);
+});
+
+it('gives a value that has stopped its canary to no running instance when a deployment stops another', async () => {
+  const operations = script(
+    { env: 'dev', name: 'blog/db' },
+    ['start', { count: 4 }],
+    ['wait', { seconds: 35 }],
+    ['set-harmful', { path: 'dbMode', value: 'stop-after-0s' }],
+    ['rollout', { steps: ['1'], bake: 30 }],
+    ['deploy'],
+  );
+  expect((await run({ seed: 1130107, operations })).violations).toEqual([]);
 });
 
 it.each([1, 2, 3])('the deployments of seed %i violate no invariant', async (seed) => {
@@ -115,7 +129,9 @@ it.each([9, 17, 43, 76103])('the restarts of seed %i violate no invariant', asyn
 });
 
 // 1035: the default rolled a release back for a handler that was already hanging.
-it.each([1, 2, 6, 15, 1035])('the verdicts of seed %i are true', async (seed) => {
+// 1130208: a timeout cut off the bake that a crash had restarted.
+// 1130214: a release crashed processes that were waiting to restart after a harmful value had been replaced.
+it.each([1, 2, 6, 15, 1035, 1130208, 1130214])('the verdicts of seed %i are true', async (seed) => {
   const { violations } = await run({ seed, operations: verdictPlanOf(seed, 24) });
   expect(violations, `npm run sim:product -- --seed=${seed} --operations=0 --shrink`).toEqual([]);
 });
@@ -151,7 +167,7 @@ describe('planted bugs', () => {
     const { seed, signature } = plant;
     const shrunk = await shrink({
       seed,
-      operations: planOf(seed, plant.operations),
+      operations: operationsFor(plant),
       plant,
       stopsAt: hasSignature(signature),
     });

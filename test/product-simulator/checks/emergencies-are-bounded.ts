@@ -9,7 +9,7 @@ import { UsedOverrides } from './overrides.js';
 /** An emergency restore is allowed by root, returns to an accepted state, and stays listed until a second user reviews it. */
 export class EmergenciesAreBounded extends Checker {
   private readonly unreviewed = new Map<string, AuditEntry>();
-  /** The releases that a rollback or restore has replaced with an earlier state, as `env/app/namespace/number`. */
+  /** The releases that a rollback or restore has replaced with an earlier state, until their content returns. */
   private readonly undone = new Set<string>();
   private readonly overrides = new UsedOverrides();
 
@@ -26,8 +26,11 @@ export class EmergenciesAreBounded extends Checker {
     if (reviewed !== undefined) this.checkReview(reviewed);
     for (const { env, name } of rollback === undefined ? [] : commit.released) {
       const replaced = commit.before.document(env, name)!;
-      if (replaced !== this.model.stateAt(env, rollback!.restoredTo ?? 0).document(env, name))
-        this.undone.add(`${env}/${name}/${replaced.release}`);
+      const isLater = replaced !== this.model.stateAt(env, rollback!.restoredTo ?? 0).document(env, name);
+      // A redo undoes nothing.
+      if (isLater && this.model.lineage({ env, name }).kind === 'undo')
+        this.undone.add(this.contentOf(env, name, replaced.release));
+      this.undone.delete(this.contentOf(env, name, commit.after.document(env, name)!.release));
     }
   }
 
@@ -58,7 +61,7 @@ export class EmergenciesAreBounded extends Checker {
     for (const { env, name } of released) {
       const earlier = this.model.stateAt(env, at);
       for (const layer of earlier.layers(env, name))
-        if (this.undone.has(`${env}/${layer}/${earlier.document(env, layer)?.release}`))
+        if (this.undone.has(this.contentOf(env, layer, earlier.document(env, layer)?.release)))
           this.report('undone-release', `${entry.by.name} alone returned to an undone release of ${layer}`);
     }
     for (const name of namespaces.filter((each) => appOf(each) === appOf(released[0].name)))
@@ -69,6 +72,11 @@ export class EmergenciesAreBounded extends Checker {
             : 'older-secret',
           `${entry.by.name} alone changed the effective value of ${name} ${change.path}`,
         );
+  }
+
+  /** A release and the rollbacks to it have the same key. */
+  private contentOf(env: string, name: string, release: string | undefined): string {
+    return `${env}/${name}/${this.model.lineage({ env, name }).originalOf(release)}`;
   }
 
   private checkReview({ subject = '', by }: AuditEntry): void {

@@ -107,7 +107,7 @@ export class FleetTruth {
   }
 
   /** The highest percentage that a center can claim. Only instances that were fine before count against it. */
-  percentageWith(value: unknown): number {
+  percentageWith(value: unknown, { toleratesCrash }: { readonly toleratesCrash: boolean }): number {
     const hasApplied = ({ options, received, worked, upAt }: Replica): boolean =>
       upAt <= this.now && (options.handlerMs === undefined ? received : worked).has(value);
     // A replacement can decide for one that has stopped, or has crashed before it could report the release.
@@ -117,7 +117,10 @@ export class FleetTruth {
         this.replicas.some((each) => each.upAt > this.releasedAt && hasApplied(each)));
     const applied = this.replicas.filter(hasApplied).length;
     const others = this.members.filter((each) => this.wasFine(each) && !hasApplied(each) && !isExcused(each));
-    return others.length === 0 ? 100 : (100 * applied) / (applied + others.length);
+    const isTolerated =
+      toleratesCrash && applied > 0 && others.some(({ crashedAt }) => crashedAt <= this.now);
+    const missing = others.length - Number(isTolerated);
+    return missing === 0 ? 100 : (100 * applied) / (applied + missing);
   }
 
   private get members(): readonly Replica[] {

@@ -64,7 +64,9 @@ export class HarmStaysInCohort extends Checker {
     if (record === undefined) return;
     if (action === 'rollout-resumed') record.isDecided = true;
     if (action === 'rollout-promoted' && by.kind !== 'person') this.checkPromotion(record, commit);
-    if (action === 'rollout-aborted' && failureReasons.includes(reason)) this.onFailure(record, reason);
+    if (action === 'rollout-aborted' && (reason === 'user' || failureReasons.includes(reason)))
+      this.withhold(record);
+    if (action === 'rollout-aborted' && failureReasons.includes(reason)) this.checkAbort(record, reason);
     if (action === 'rollout-promoted' || action === 'rollout-aborted') this.records.delete(id);
   }
 
@@ -147,8 +149,8 @@ export class HarmStaysInCohort extends Checker {
     }
   }
 
-  private onFailure(record: RolloutRecord, reason: string): void {
-    const { row, troubledApps, acknowledged } = record;
+  private withhold(record: RolloutRecord): void {
+    const { row } = record;
     // A user who has set the same value again since the start has decided on it.
     const changes = record
       .changes()
@@ -163,6 +165,10 @@ export class HarmStaysInCohort extends Checker {
       ...this.aborted,
       ...changes.map(({ name, path, after }) => ({ env: row.env, name, path, value: decrypted(after) })),
     ];
+  }
+
+  private checkAbort(record: RolloutRecord, reason: string): void {
+    const { troubledApps, acknowledged } = record;
     const isCutOff = record.cohort.some((id) => this.instances.get(id)?.isCutOff === true);
     if (troubledApps.size === 0 && !isCutOff)
       this.report('abort-without-harm', `a rollout was aborted (${reason}), although no canary failed`);
@@ -193,7 +199,7 @@ export class HarmStaysInCohort extends Checker {
       if (returned.length > 0 && this.request.includeAborted !== true)
         this.report(
           'aborted-value-released',
-          `a release of ${name} included ${returned[0].path}, which had aborted a rollout`,
+          `a release of ${name} included ${returned[0].path}, whose rollout was aborted`,
         );
     }
   }

@@ -4,13 +4,13 @@ import { type Checker, type Report } from './checker.js';
 import { CohortSizes } from './cohort-sizes.js';
 import { ConnectionsArePermitted } from './connections-are-permitted.js';
 import { EmergenciesAreBounded } from './emergencies-are-bounded.js';
-import { EnforcedMeansChecked } from './enforced-means-checked.js';
 import { ExportIsTheRelease } from './export-is-the-release.js';
 import { HarmStaysInCohort } from './harm-stays-in-cohort.js';
 import { NewInstanceCanStart } from './new-instance-can-start.js';
 import { NoEditIsLost } from './no-edit-is-lost.js';
 import { OnlyReleasesChangeValues } from './only-releases-change-values.js';
 import { PastIsTrue } from './past-is-true.js';
+import { RejectionBlocks } from './rejection-blocks.js';
 import { RestartsAreConfirmed } from './restarts-are-confirmed.js';
 import { ReviewIsTheChange } from './review-is-the-change.js';
 import { RevokingIsSafe } from './revoking-is-safe.js';
@@ -20,6 +20,7 @@ import { StatusIsTrue } from './status-is-true.js';
 import { SuccessIsObserved } from './success-is-observed.js';
 import { TeamsAreIndependent } from './teams-are-independent.js';
 import { TwoPeople } from './two-people.js';
+import { UndoneStaysUndone } from './undone-stays-undone.js';
 import { VerdictsAreTrue } from './verdicts-are-true.js';
 import { WebhookMessages } from './webhook-messages.js';
 import { WorkEnds } from './work-ends.js';
@@ -32,9 +33,10 @@ export const invariants = {
   values: [OnlyReleasesChangeValues, ExportIsTheRelease],
   start: [NewInstanceCanStart],
   review: [ReviewIsTheChange, WebhookMessages],
-  enforced: [EnforcedMeansChecked],
+  rejection: [RejectionBlocks],
   harm: [HarmStaysInCohort, CohortSizes],
   'two-people': [TwoPeople, ConnectionsArePermitted],
+  undone: [UndoneStaysUndone],
   secrets: [SecretsStaySecret],
   teams: [TeamsAreIndependent],
   status: [StatusIsTrue],

@@ -22,8 +22,6 @@ export class TwoPeople extends Checker {
   private readonly drafts = new Map<string, ReadonlyMap<string, Document | undefined>>();
   /** The approvals that have been neither used nor revoked. */
   private readonly approvals = new Map<string, Approval>();
-  /** The namespaces, as `env/app/namespace`, whose current release is an undo that needed no approval. */
-  private readonly undone = new Set<string>();
   private readonly overrides = new UsedOverrides();
   private rollbackTarget: string | undefined;
 
@@ -43,8 +41,6 @@ export class TwoPeople extends Checker {
     this.followApprovals(commit);
     const change = entryOf(commit, 'released', 'rolled-back', 'rollout-started', 'trial-started');
     if (change === undefined) return;
-    const locations = commit.released.map(({ env, name }) => `${env}/${name}`);
-    const wasUndone = locations.filter((location) => this.undone.delete(location)).length > 0;
     // A rollout is approved at its start.
     if (!this.model.isProtected(change.env!) || entryOf(commit, 'rollout-promoted') !== undefined) return;
     const id = this.model.usedApproval(commit);
@@ -53,15 +49,13 @@ export class TwoPeople extends Checker {
     if (entryOf(commit, 'emergency-restored') !== undefined) return;
     if (change.action !== 'rolled-back' || change.restoredTo !== undefined || !this.isUndo(commit))
       return this.report('unapproved-change', `${change.action} by ${change.by.name} without an approval`);
-    if (wasUndone)
-      this.report(
-        'undo-of-undo',
-        `${change.by.name} alone brought back an undone release of ${locations.join()}`,
-      );
-    for (const location of locations) this.undone.add(location);
+    for (const { name } of this.model.redone(commit))
+      this.report('unapproved-redo', `${change.by.name} alone brought back an undone release of ${name}`);
   }
 
-  private isUndo({ released, before }: Commit): boolean {
+  private isUndo(commit: Commit): boolean {
+    if (entryOf(commit, 'release-concluded') !== undefined) return true;
+    const { released, before } = commit;
     const previous = released.map(({ env, name }) => Number(before.document(env, name)!.release) - 1);
     return this.rollbackTarget === undefined || previous.includes(Number(this.rollbackTarget));
   }

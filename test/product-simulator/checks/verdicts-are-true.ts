@@ -7,7 +7,8 @@ import {
 import { type Commit, entryOf, type VerdictRow } from '../model/model.js';
 import { type Published } from '../model/published.js';
 import { ns, paramsOf, type Request } from '../world/api.js';
-import { common, modePathOf, nameOf, type Place } from '../world/cast.js';
+import { harmsOf } from '../world/builds.js';
+import { common, modePathOf, nameOf, namespaces, type Place, production } from '../world/cast.js';
 import { Checker, settleMs } from './checker.js';
 import { FleetTruth } from './fleet-truth.js';
 
@@ -36,14 +37,20 @@ const numberOf = (state: Published, { env, name }: Place): string => state.docum
 const modeOf = (state: Published, { env, name }: Place): unknown =>
   state.document(env, name)!.values.get(modePathOf(name));
 
+function hasHarm(state: Published, env: string): boolean {
+  return namespaces.some((name) => harmsOf(state.effective(env, name)).length > 0);
+}
+
 /**
- * A release with a policy gets exactly one verdict. It is working only if an instance that is up has worked with it.
- * It is rolled back only under its own policy, while it is current, and because sound instances have failed with it.
+ * Every release gets exactly one verdict. It is working only if an instance that is up has worked with it.
+ * It is rolled back only under its own policy, which production has by default, while it is current, and because
+ * instances that were healthy before it have failed with it.
  */
 export class VerdictsAreTrue extends Checker {
   private readonly releases: Release[] = [];
   private request: Request | undefined;
-  private hasDefault = false;
+  /** Undefined until a user has set the environment's default. */
+  private chosenDefault: boolean | undefined;
   private changedAt = -Infinity;
 
   onRequest(request: Request): void {
@@ -56,7 +63,7 @@ export class VerdictsAreTrue extends Checker {
 
   override onCommit(commit: Commit): void {
     if (entryOf(commit, 'env-rollback-enabled', 'env-rollback-disabled') !== undefined)
-      this.hasDefault = (this.request!.body as EnvPolicy).rollbackOnFailure;
+      this.chosenDefault = (this.request!.body as EnvPolicy).rollbackOnFailure;
     const verdicts = this.model.verdictsOf(commit);
     for (const verdict of verdicts) this.onVerdict(verdict, commit);
     if (commit.released.length === 0) return;
@@ -66,13 +73,12 @@ export class VerdictsAreTrue extends Checker {
 
   override async atEnd(): Promise<void> {
     const { time, api } = this.world;
-    const due = this.releases.filter(({ policy, rollBack }) => policy !== undefined || rollBack !== 'never');
-    await time.runUntil(() => due.every(({ state }) => state !== undefined), verdictMaxMs);
-    for (const release of due) {
+    await time.runUntil(() => this.releases.every(({ state }) => state !== undefined), verdictMaxMs);
+    for (const release of this.releases) {
       const place = release.commit.released.at(-1)!;
       const params = { ...paramsOf(place), release: numberOf(release.commit.after, place) };
       const { result } = await api.call<VerdictResponse>(release.user, `GET ${ns}/verdict`, params);
-      if (release.state === undefined) this.fail('no-verdict', release, 'it has a policy');
+      if (release.state === undefined) this.fail('no-verdict', release, 'its time is over');
       else if (result?.verdict?.state !== release.state)
         this.fail('other-verdict-shown', release, `the center shows ${result?.verdict?.state}`);
     }
@@ -83,7 +89,8 @@ export class VerdictsAreTrue extends Checker {
       return this.report('release-without-request', `no user has requested revision ${commit.revision}`);
     const { user, route, body } = this.request;
     const { policy, skipRollback } = body as CreateRelease;
-    const isCovered = this.hasDefault && route === 'POST /releases';
+    const hasDefault = this.chosenDefault ?? commit.released[0].env === production;
+    const isCovered = hasDefault && route === 'POST /releases';
     const byDefault = isCovered && skipRollback === undefined ? 'default' : 'never';
     const rollBack = policy?.rollBack === true ? 'requested' : byDefault;
     const at = this.world.time.now;
@@ -97,6 +104,8 @@ export class VerdictsAreTrue extends Checker {
   private onVerdict(verdict: VerdictRow, commit: Commit): void {
     const { replicas, time, faultedAt } = this.world;
     const [first] = verdict.documents;
+    // The setup has made the first releases, before any check began.
+    if (first.release === '1') return;
     const release = this.find(nameOf(first), first.release);
     this.world.note(
       `verdict: ${verdict.state} ${verdict.notRolledBack ?? ''}`,
@@ -134,16 +143,15 @@ export class VerdictsAreTrue extends Checker {
     // A single process of another app may be a script that has finished.
     if (truth.isDown && (state === 'working' || truth.hasLostSound) && commit.released[0].name !== common)
       this.fail('false-success', release, 'none of its instances is up');
+    // The bake that a single crash has restarted can be cut off, and then proves nothing.
+    const toleratesCrash = isCutShort && state === 'untested';
     // The first releases have no such value, and a rollback can return to them.
     for (const value of commit.released.flatMap((place) => modeOf(commit.after, place) ?? [])) {
       if (state === 'working' && !truth.hasWorkedWith(value))
         this.fail('false-success', release, 'no instance has worked with it');
-      if (truth.percentageWith(value) < (policy?.percentage ?? 100))
-        this.fail(
-          'false-success',
-          release,
-          `at most ${Math.floor(truth.percentageWith(value))}% have applied it`,
-        );
+      const percentage = truth.percentageWith(value, { toleratesCrash });
+      if (percentage < (policy?.percentage ?? 100))
+        this.fail('false-success', release, `at most ${Math.floor(percentage)}% have applied it`);
     }
   }
 
@@ -167,7 +175,9 @@ export class VerdictsAreTrue extends Checker {
     if (truth.wasBroken) fail('although no instance was sound');
     if (rollBack === 'default' && this.followsFailure(release, rollback.released))
       fail('by default, although it is a hotfix');
-    if (state === 'failed' && truth.hasOnlyOldFailures) fail('for an older crash loop');
+    // Once its harmful value is gone, a crash loop only awaits its next start. A crash at that start is a new one.
+    if (state === 'failed' && truth.hasOnlyOldFailures && hasHarm(commit.before, commit.released[0].env))
+      fail('for an older crash loop');
     for (const place of rollback.released) {
       if (numberOf(rollback.before, place) !== numberOf(commit.after, place)) fail('after a newer release');
       if (modeOf(rollback.after, place) !== modeOf(commit.before, place)) fail('to other values');

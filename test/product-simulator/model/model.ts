@@ -1,6 +1,7 @@
 import { type RolloutPlan } from '@conclave/center-api';
 import { nameOf, type Place, type Ref } from '../world/cast.js';
 import { type Document, Documents } from './documents.js';
+import { Lineage, type Return } from './lineage.js';
 import { type Gray, Published } from './published.js';
 
 export interface AuditEntry {
@@ -59,6 +60,7 @@ export class Model {
   readonly history: PastCommit[] = [];
   private readonly rows = new Map<string, Map<string, string>>();
   private readonly documents = new Documents();
+  private readonly lineages = new Map<string, Lineage>();
 
   apply(revision: string, writes: Commit['writes']): Commit {
     const before = this.published;
@@ -79,9 +81,23 @@ export class Model {
       if (row === 'gray') this.setGray(`${env}/${name}`, key, text, writes);
     }
     const commit = { revision, writes, audit, before, after: this.published, released };
+    for (const place of released)
+      this.lineage(place).add(
+        this.published.document(place.env, place.name)?.release ?? '0',
+        this.returnOf(commit, place),
+      );
     const release = entryOf(commit, 'released', 'rolled-back');
     if (release !== undefined) this.history.push({ ...commit, env: release.env!, at: release.at });
     return commit;
+  }
+
+  lineage({ env, name }: Place): Lineage {
+    return this.lineages.getOrInsertComputed(`${env}/${name}`, () => new Lineage());
+  }
+
+  /** The namespaces in which the latest commit has brought back the release that was just undone. */
+  redone({ released }: Commit): readonly Place[] {
+    return released.filter((place) => this.lineage(place).kind === 'redo');
   }
 
   stateAt(env: string, at: number): Published {
@@ -198,6 +214,18 @@ export class Model {
   isDeleted({ env, name }: Place): boolean {
     const objects = [`env/${env}`, `app/${name.split('/')[0]}`, `namespace/${name}`];
     return objects.some((object) => this.row(`meta/deleted/${object}`) !== undefined);
+  }
+
+  /** Undefined unless the commit is a rollback or a restore. */
+  private returnOf(commit: Commit, { env, name }: Place): Return | undefined {
+    const entry = entryOf(commit, 'rolled-back');
+    if (entry === undefined) return undefined;
+    if (entry.restoredTo !== undefined)
+      return { target: this.stateAt(env, entry.restoredTo).document(env, name)?.release, isCopy: false };
+    const [, row] = [...commit.writes].find(
+      ([key, text]) => key.startsWith(`/conclave/releases/${env}/${name}/`) && text !== undefined,
+    )!;
+    return { target: (JSON.parse(row!) as { restores: string }).restores, isCopy: true };
   }
 
   private setCurrent(location: string, text: string | undefined): void {

@@ -129,7 +129,14 @@ function control(weight: number, verb: string, next: readonly string[] = []): Ki
 
 function rollbackRequest(world: World, each: Target & Overrides & { back?: number | undefined }): Request {
   const to = each.back === undefined ? undefined : world.model.releases(each).at(-1 - each.back)?.release;
-  const body = { ...paramsOf(each), to, ...overrideFields({ ...each, allowMissingKeys: undefined }) };
+  const isOlder = to !== undefined && each.back! > 1;
+  const secrets = isOlder ? ([undefined, 'keep', 'restore'] as const)[each.serial % 3] : undefined;
+  const body = {
+    ...paramsOf(each),
+    to,
+    secrets,
+    ...overrideFields({ ...each, allowMissingKeys: undefined }),
+  };
   return { user: userOf(each.name, 'releaser'), route: 'POST /rollbacks', body };
 }
 

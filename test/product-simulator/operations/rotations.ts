@@ -10,7 +10,7 @@ import { proposal, submit } from './releases.js';
 const path = 'password';
 
 /** Longer than a transaction and the delay of a report. */
-const drainMs = 8_000;
+const drainMs = 12_000;
 /** Long enough for an expiring login to fail. */
 const bakeMs = 20_000;
 

@@ -1,7 +1,7 @@
 import { type ReleasePolicy } from '@conclave/center-api';
 import { type Draw } from '../../simulator/world/fate.js';
 import { paramsOf } from '../world/api.js';
-import { appOf, common, marked, modePathOf, ownNamespaces, userOf } from '../world/cast.js';
+import { appOf, common, marked, modePathOf, ownNamespaces, production, userOf } from '../world/cast.js';
 import { Replica, type ReplicaOptions } from '../world/replica.js';
 import { type World } from '../world/world.js';
 import { patch } from './drafts.js';
@@ -78,8 +78,12 @@ export const verdictKinds: Kinds = {
   'set-default': kind({
     weight: 0,
     args: (draw) => ({ rollbackOnFailure: draw.chance(0.7) }),
-    run: (world, { env, rollbackOnFailure }) =>
-      world.api.call('root', 'PATCH /envs/{env}/policy', { env }, { rollbackOnFailure }),
+    run: (world, { env, serial, rollbackOnFailure }) => {
+      // Production rolls back from the start, and an edit of another setting must not end that.
+      const isImplied = env === production && serial === 1 && rollbackOnFailure;
+      const body = isImplied ? { pauseOnWorseRequests: false } : { rollbackOnFailure };
+      return world.api.call('root', 'PATCH /envs/{env}/policy', { env }, body);
+    },
   }),
   'release-harmless': release(['harmless']),
   'release-harmful': release(harms),

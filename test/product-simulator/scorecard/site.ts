@@ -55,7 +55,7 @@ export class Site {
   }
 
   newClient({ connection }: Host, config: ConfigOptions): ConclaveClient {
-    return connection.client(this.newRandom(), { config });
+    return connection.client(this.newRandom(), { scope: 'app', config });
   }
 
   /** Lets time pass until a call of the center has ended. */

@@ -1,6 +1,8 @@
 // The names in every world. Each team owns the app with its name.
 
-export const envs = ['dev', 'prod'] as const;
+/** Its name alone marks it as production. */
+export const production = 'prod';
+export const envs = ['dev', production] as const;
 export const apps = ['shop', 'blog'] as const;
 /** The only namespace that is public at the start. */
 export const common = 'shop/common';

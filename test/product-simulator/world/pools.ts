@@ -8,8 +8,8 @@ export interface Pool {
 }
 
 const buildMs = 50;
-/** Each pool is in a transaction of this length when it is replaced. */
-const transactionMs = 3_000;
+/** Each pool is in a transaction of this length when it is replaced. It outlasts a verdict without a rollback policy. */
+const transactionMs = 9_000;
 
 /** The connection pools of one instance: one for the key `password` of each namespace, with preflight. */
 export class Pools {

@@ -92,6 +92,32 @@ describe('the record of a job', () => {
     expect(world.store.keys()).toEqual([`${prefix}record`]);
   });
 
+  it('does not repeat a claim that has lost a conflict once it is too late to run', async () => {
+    await start({ ttl: '2s' });
+    await world.clock.advance(4 * minute - 100);
+    const deliver = world.store.delayRequest('txn', isWrite);
+    await world.clock.advance(1_200);
+    world.store.putKey(`${prefix}record`, jobRows.record.encode(await stored()));
+    deliver();
+    await pass(1);
+    expect([runs, await history()]).toEqual([[], ['missed 00:05']]);
+    expect((await stored()).entries[0]!.instance).toBeUndefined();
+  });
+
+  it('does not repeat a catch-up that has lost a conflict once a newer time is due', async () => {
+    const { kill } = await start({ catchUp: '6h' });
+    kill();
+    await world.clock.advance(9 * minute - 1_000);
+    let writes = 0;
+    // The first write records the missed time, and the second one claims it.
+    const deliver = world.store.delayRequest('txn', (request) => isWrite(request) && ++writes === 2);
+    await start({ catchUp: '6h' });
+    await world.clock.advance(2_000);
+    deliver();
+    await pass(1);
+    expect([runs, await history()]).toEqual([['00:10'], ['missed 00:05', 'succeeded 00:10']]);
+  });
+
   it('shows a run as lost when its instance dies, and never repeats it', async () => {
     work = hang;
     const { kill } = await start({ catchUp: '6h' });

@@ -40,6 +40,8 @@ interface Attempt {
   claimLease?: LeaseId | undefined;
   /** True once a transaction with the claim may have been applied. */
   isUncertain?: boolean;
+  /** True once another write has changed the record first. */
+  hasConflicted?: boolean;
 }
 
 interface Edit {
@@ -100,6 +102,7 @@ export class RecordWriter {
       try {
         const result = await this.once(attempt);
         if (result !== undefined) return result;
+        attempt.hasConflicted = true;
       } catch (caught) {
         const error = asConclaveError(caught);
         if (error.code === 'lease-not-found') this.discardLeases(attempt);
@@ -137,6 +140,8 @@ export class RecordWriter {
     const unsaved = [...this.parts.unsaved.values()];
     const edit = await this.edited(stored, attempt, unsaved);
     const claimed = run !== undefined && this.mayClaim(stored, edit.draft, run) ? run : undefined;
+    if (claimed !== undefined && attempt.hasConflicted === true && this.isObsolete(claimed, edit.draft))
+      throw new UnavailableError('other writes changed the record until it was too late for this run');
     if (claimed !== undefined) edit.draft.put(claimed);
     if (!(await this.commit(stored, edit, unsaved, { attempt, claimed }))) return undefined;
     this.offered = own;
@@ -151,6 +156,17 @@ export class RecordWriter {
     return (
       trigger !== 'request' && context.time.aheadMs() > 0 && at > context.clock.wall() + settings.graceMs
     );
+  }
+
+  /**
+   * True for a run that is too late to begin, or a catch-up of a time that is no longer the newest. Such a claim must
+   * stop competing for the record, or its writes make the claims of a frequent job's next times too late as well.
+   */
+  private isObsolete({ at, trigger }: JobEntry, { times }: RecordDraft): boolean {
+    const { context, settings } = this.parts;
+    const nowMs = context.clock.wall();
+    if (trigger === 'catch-up') return (times.after(at) ?? Infinity) <= nowMs;
+    return trigger === undefined && nowMs - at >= settings.graceMs;
   }
 
   private draftOf(stored: StoredJob, subject: Subject): RecordDraft {

@@ -11,12 +11,15 @@ import { UsedOverrides } from './overrides.js';
 /** A release can wait this long between its check and its commit, and need not know instances that start meanwhile. */
 const checkMs = 1_000;
 
-/** Where preflight is enforced, no value with a new violation becomes current without an override or an exempt undo. */
-export class EnforcedMeansChecked extends Checker {
+/**
+ * In any environment, no value with a new violation becomes current without an override, an exempt undo or an emergency
+ * restore. Where preflight is enforced, neither of the last two is exempt in a calm fleet, and silence blocks too.
+ */
+export class RejectionBlocks extends Checker {
   /** The apps whose rejections the start of each rollout has accepted. */
   private readonly accepted = new Map<string, readonly string[]>();
   private request: {
-    body: { preflight?: { override?: string; acknowledge?: string[] } };
+    body: { to?: string; preflight?: { override?: string; acknowledge?: string[] } };
     at: number;
   } = { body: {}, at: 0 };
   private releasesOfStep = 0;
@@ -40,7 +43,10 @@ export class EnforcedMeansChecked extends Checker {
     if (commit.released.length === 0) return;
     this.releasesOfStep += 1;
     const [{ env }] = commit.released;
-    if (!this.model.isEnforced(env)) return;
+    const isUrgent = this.isUndo(commit) || entryOf(commit, 'emergency-restored') !== undefined;
+    if (isUrgent && !this.model.isEnforced(env)) return;
+    // The center rolls back by itself only during an incident.
+    if (entryOf(commit, 'release-concluded') !== undefined) return;
     const promoted = entryOf(commit, 'rollout-promoted');
     if (promoted?.by.kind === 'person' && this.isPromotionOverridden) return;
     const { actions } = this.overrides;
@@ -61,12 +67,13 @@ export class EnforcedMeansChecked extends Checker {
     const { fleet, time } = this.world;
     if (fleet.deployment(env, app).hasLostAccess) return;
     const isPromotion = entryOf(commit, 'rollout-promoted') !== undefined;
-    // A restore has none of the exemptions of an undo.
-    const isRollback = commit.audit.some(({ action, restoredTo }) => action === 'rolled-back' && !restoredTo);
+    const isRollback = this.isUndo(commit);
+    const isEnforced = this.model.isEnforced(env);
     const instances = fleet.alive(env, app);
     if (instances.length === 0)
-      return isRollback || isPromotion ? undefined : this.checkDeclaredType(commit, env, app);
+      return isRollback || isPromotion || !isEnforced ? undefined : this.checkDeclaredType(commit, env, app);
     if (isRollback && !this.isCalm(commit.before, env)) return;
+    if (!isEnforced && this.hasSilentInstances(env)) return;
     const since = (isPromotion ? time.now - 5_000 : this.request.at) - checkMs;
     const asked = instances.filter((each) => each.startedAt < since && this.canValidate(each, commit.before));
     const rejecting = asked.find((each) => newViolations(commit, each).length > 0);
@@ -82,9 +89,20 @@ export class EnforcedMeansChecked extends Checker {
             : 'release';
     const { id, build } = rejecting.options;
     this.report(
-      `unchecked-${kind}`,
+      `${isEnforced ? 'unchecked' : 'rejected'}-${kind}`,
       `${id} (${build}) rejects what became current: ${newViolations(commit, rejecting).join()}`,
     );
+  }
+
+  /** A restore, a redo and a rollback to an older release have none of the exemptions of an undo. */
+  private isUndo(commit: Commit): boolean {
+    const { to } = this.request.body;
+    const isRollback = commit.audit.some(({ action, restoredTo }) => action === 'rolled-back' && !restoredTo);
+    const previous = commit.released.map(
+      ({ env, name }) => Number(commit.before.document(env, name)?.release) - 1,
+    );
+    const isPrevious = to === undefined || previous.includes(Number(to));
+    return isRollback && isPrevious && this.model.redone(commit).length === 0;
   }
 
   /** An instance validates a candidate together with what it runs, so that must be the current release. */
