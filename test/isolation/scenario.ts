@@ -30,7 +30,8 @@ export interface Stage {
   readonly plant?: (world: World) => void;
 }
 
-export const stepMs = 100;
+/** Longer than the time for which a driver gathers changes, so that its decision about one step precedes the next. */
+export const stepMs = 200;
 
 /**
  * Beta goes through the story ahead of alpha, by a distance that the seed chooses. Alpha also aims each request at

@@ -4,7 +4,7 @@ import { readRelease } from '../../platform/namespace/stored-namespace.js';
 import { type DriverView } from '../evidence/driver-view.js';
 import { LivenessProbe } from '../evidence/liveness-probe.js';
 import { type Change } from '../evidence/sampling.js';
-import { isBaked, isOverdue } from './bake.js';
+import { bakedMs, isBaked, isOverdue } from './bake.js';
 import { decide, type Decision } from './decision.js';
 import { Observer, type Seen } from './observer.js';
 import { changeOf } from './release-work.js';
@@ -16,6 +16,14 @@ import { witnessesOf } from './witnesses.js';
 const checkpointMs = 5_000;
 /** Most responses to a probe arrive long before the next regular decision. */
 const confirmationPollMs = 200;
+const regularDecisionMs = 1_000;
+
+/** The time until the bake ends or a checkpoint is due, so that neither depends on when other releases cause decisions. */
+function untilNextWrite(stored: VerdictRow, row: VerdictRow): number | undefined {
+  const times = [stored.observedMs + checkpointMs - row.observedMs, (row.bake?.ms ?? 0) - bakedMs(row)];
+  const ms = Math.min(...times.filter((each) => each > 0));
+  return ms <= regularDecisionMs ? ms : undefined;
+}
 
 /** One pending verdict during one term of a driver. */
 export class ObservedRelease {
@@ -52,7 +60,7 @@ export class ObservedRelease {
       const isLongBakeNew = stored.row.bake === undefined && (row.bake?.ms ?? 0) > checkpointMs;
       if (isLongBakeNew || row.observedMs >= stored.row.observedMs + checkpointMs)
         await writes.checkpoint(stored, row, fleet.term.fence);
-      return this.isConfirming ? confirmationPollMs : undefined;
+      return this.isConfirming ? confirmationPollMs : untilNextWrite(stored.row, row);
     }
     if (await writes.conclude(stored, conclusion, fleet.term.fence)) observer.close();
   }
