@@ -41,8 +41,6 @@ const otherAppsMax = 10;
 const readersMax = 20;
 const unknownReader: DeclaredNamespace = { keys: [], isOpen: true };
 
-type Viewer = Pick<Principal, 'check' | 'may'>;
-
 /** The keys that applications read from a namespace. */
 @Injectable()
 export class DeclaredService {
@@ -55,7 +53,7 @@ export class DeclaredService {
   ) {}
 
   /** Combines the owning app's retained builds with those of other running readers that the caller can view. */
-  async keys(principal: Viewer, id: NamespaceId): Promise<DeclaredKeys> {
+  async keys(principal: Principal, id: NamespaceId): Promise<DeclaredKeys> {
     principal.check('viewer', [id]);
     const readers = await this.instances.readers(id.env, [id]);
     const others = [...new Set(readers.map((reader) => reader.id.app))].filter((app) => app !== id.app);
@@ -94,7 +92,7 @@ export class DeclaredService {
 
   /** The keys that a release adds, and that are misspellings of declared ones. */
   async misspellings(
-    principal: Viewer,
+    principal: Principal,
     id: NamespaceId,
     after: DocumentText,
   ): Promise<readonly Misspelling[]> {
@@ -107,7 +105,7 @@ export class DeclaredService {
   }
 
   private async readBy(
-    principal: Viewer,
+    principal: Principal,
     id: NamespaceId,
     app: string,
     readers: readonly Report[],
@@ -155,7 +153,7 @@ export class DeclaredService {
 
   /** Classifies a declared namespace. Its classes read `id` when it is `id` or extends it. */
   private async accessTo(
-    principal: Viewer,
+    principal: Principal,
     id: NamespaceId,
   ): Promise<(name: string) => 'viewable' | 'hidden' | 'unrelated'> {
     const { entries } = await this.rows.view('config');

@@ -4,6 +4,7 @@ import { Injectable } from '@nestjs/common';
 import { DeclaredTypes } from '../../fleet/declared/declared-types.js';
 import { DeclaredService } from '../../fleet/declared/declared.service.js';
 import { Instances, type ReaderReport } from '../../fleet/instance/instances.js';
+import { Principal } from '../../platform/access/principal.js';
 import { type AuditEvent } from '../../platform/audit-log/audit-events.js';
 import { StoreWriter } from '../../platform/store/store-writer.js';
 import { protectionKey } from '../protection/protections.js';
@@ -163,7 +164,7 @@ export class PreflightCheck {
 
   /** Instances accept a misspelled key, because they ignore it. Only a draft can introduce one. */
   private async misspelledKeys({ kind, caller, documents }: Proposal): Promise<readonly PreflightGroup[]> {
-    if (kind !== 'release' && kind !== 'rollout') return [];
+    if ((kind !== 'release' && kind !== 'rollout') || !(caller instanceof Principal)) return [];
     const groups = documents.map(async (document) => {
       const found = await this.declared.misspellings(caller, document.id, document);
       return declaredRejection(
