@@ -1,6 +1,5 @@
 // Between two crashes or two runs, the report of a crash loop or a task looks healthy or is absent. These queries
 // find them, and their limits bound a center's memory. Each lists a group's processes in the order of their ends.
-import { groupedBy } from '../../platform/namespace/link-graph.js';
 import { appPath } from '../instance/fleet-rows.js';
 import { runsGray } from '../instance/reported-releases.js';
 import { type Report } from '../instance/taken-releases.js';
@@ -46,6 +45,6 @@ function buildKeyOf(report: Report): string {
 /** The group with the latest end comes last. */
 function grouped(ended: readonly Process[], keyOf: (last: Report) => string): readonly Process[][] {
   const oldestFirst = ended.toSorted((a, b) => a.since - b.since);
-  const groups = groupedBy(oldestFirst, ({ last }) => keyOf(last));
+  const groups = Map.groupBy(oldestFirst, ({ last }) => keyOf(last));
   return [...groups.values()].sort((a, b) => a.at(-1)!.since - b.at(-1)!.since);
 }

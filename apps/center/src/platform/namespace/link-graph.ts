@@ -57,13 +57,3 @@ export function append<Value>(lists: Map<string, Value[]>, key: string, value: V
   if (list === undefined) lists.set(key, [value]);
   else list.push(value);
 }
-
-/** Like `Map.groupBy`, which Node.js 20 lacks. */
-export function groupedBy<Value>(
-  values: readonly Value[],
-  keyOf: (value: Value) => string,
-): Map<string, Value[]> {
-  const groups = new Map<string, Value[]>();
-  for (const value of values) append(groups, keyOf(value), value);
-  return groups;
-}

@@ -2,7 +2,6 @@ import { loadingCapability, type PassedChecks, probeCapability } from '@conclave
 import { type Report } from '../../fleet/instance/taken-releases.js';
 import { buildOf, identityOf } from '../../fleet/processes/identity.js';
 import { type StoredRequests } from '../../fleet/verdict/stored-requests.js';
-import { groupedBy } from '../../platform/namespace/link-graph.js';
 import { type Probed } from './signs-of-life.js';
 
 /** Of the canaries, and of the other instances. So the writes for a change do not grow with the fleet. */
@@ -51,7 +50,7 @@ export function countedOf(report: Report): Counted {
 
 /** Takes one instance of each build in turn. */
 export function acrossBuilds<T extends Counted>(readers: readonly T[]): readonly T[] {
-  const builds = [...groupedBy(readers, buildOf).values()];
+  const builds = [...Map.groupBy(readers, buildOf).values()];
   return Array.from({ length: sampledMax }, (_, turn) => builds.flatMap((each) => each[turn] ?? []))
     .flat()
     .slice(0, Math.max(sampledMax, Math.min(builds.length, buildsMax)));

@@ -5,7 +5,6 @@ import { type Identity } from '../../fleet/processes/identity.js';
 import { timeouts } from '../../fleet/processes/timeouts.js';
 import { CheckExchange } from '../../pipeline/preflight/check-exchange.js';
 import { type CheckTarget } from '../../pipeline/preflight/open-check.js';
-import { groupedBy } from '../../platform/namespace/link-graph.js';
 import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
 import { after } from '../../platform/runtime/timing.js';
 import { instanceRoot } from '../../platform/store/live-rows.js';
@@ -78,7 +77,7 @@ export class SignsOfLife {
   }
 
   private async probe(env: string, canaries: readonly Probed[]): Promise<'alive' | 'silent' | 'failed'> {
-    const results = [...groupedBy(canaries, ({ app }) => app)].map(async ([app, readers]) => {
+    const results = [...Map.groupBy(canaries, ({ app }) => app)].map(async ([app, readers]) => {
       const verdicts = await this.exchange.ask({
         env,
         app,

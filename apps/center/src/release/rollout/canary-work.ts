@@ -2,7 +2,6 @@ import { type RequestFinding } from '@conclave/center-api';
 import { runsGray } from '../../fleet/instance/reported-releases.js';
 import { buildOf, identityOf, nameOf, processOf } from '../../fleet/processes/identity.js';
 import { type StoredFinding } from '../../fleet/verdict/stored-requests.js';
-import { groupedBy } from '../../platform/namespace/link-graph.js';
 import { type EvidenceSources } from '../evidence/evidence-sources.js';
 import { mergedPasts, workIn } from '../evidence/past.js';
 import { acrossBuilds, type Change, type Sampled } from '../evidence/sampling.js';
@@ -109,14 +108,14 @@ function sampleOf(cohort: readonly Canary[], readers: readonly Reader[]): readon
   const canaries = sampledCanaries(cohort, readers).filter(
     (each) => each.content === 'applied' && !keepsStartupValues(each) && !each.isInProgress,
   );
-  const builds = groupedBy(canaries, buildOf);
+  const builds = Map.groupBy(canaries, buildOf);
   // Failing instances stay, because they show an outage that the canary shares.
   const candidates = outsideOf(cohort, readers)
     .filter((each) => each.countsRequests && builds.has(buildOf(each)))
     .filter(({ content, isStopping, isInProgress }) => content === 'pending' && !isStopping && !isInProgress)
     // Canaries are selected in ascending order, so these stay outside the cohort longest.
     .sort((a, b) => (a.instance < b.instance ? 1 : -1));
-  const others = groupedBy(acrossBuilds(candidates), buildOf);
+  const others = Map.groupBy(acrossBuilds(candidates), buildOf);
   return [...builds].map(([build, own]) => ({
     app: own[0]!.app,
     canaries: own,

@@ -2,7 +2,6 @@ import { buildOf, identityOf, processOf } from '../../fleet/processes/identity.j
 import { hasStopped, reportedState } from '../../fleet/processes/lifecycle.js';
 import { type ProcessHistory } from '../../fleet/processes/process-history.js';
 import { lifetimeMsOf } from '../../fleet/processes/recent-processes.js';
-import { groupedBy } from '../../platform/namespace/link-graph.js';
 import { type Readers } from './readers.js';
 import { type RolloutRow } from './rollout-row.js';
 import { type Exit, type Tasks } from './tasks.js';
@@ -21,6 +20,6 @@ export function tasksOf(history: ProcessHistory, { env, progress }: RolloutRow, 
       last: readers.ofCanary(process.last),
     });
   }
-  const runs = groupedBy(history.taskRunsIn(env), ({ last }) => buildOf(identityOf(last)));
+  const runs = Map.groupBy(history.taskRunsIn(env), ({ last }) => buildOf(identityOf(last)));
   return { exits, lifetimesOf: (build) => runs.get(build)?.map(lifetimeMsOf) ?? [] };
 }

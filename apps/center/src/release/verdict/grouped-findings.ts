@@ -4,7 +4,6 @@ import { shownMessage } from '../../fleet/instance/report-messages.js';
 import { type InstanceScope } from '../../fleet/instance/progress.js';
 import { nameOf } from '../../fleet/processes/identity.js';
 import { type StoredEvidence, type VerdictRow } from '../../fleet/verdict/verdict-row.js';
-import { groupedBy } from '../../platform/namespace/link-graph.js';
 import { type Findings, flat, hasCrashed, isOwn, wasFailing } from './findings.js';
 import { type Finding } from './process-result.js';
 
@@ -89,7 +88,7 @@ function anonymous({ state, cause, count, ageMs }: Evidence): Evidence {
 }
 
 function merged(all: readonly StoredEvidence[]): StoredEvidence[] {
-  const equal = groupedBy(all, (each) =>
+  const equal = Map.groupBy(all, (each) =>
     JSON.stringify([each.state, each.cause, each.app, each.reason, each.sources]),
   );
   return [...equal.values()].map((parts) => ({

@@ -2,7 +2,6 @@ import { formatRef } from '@conclave/config-model';
 import { type Moment } from '../../fleet/processes/process-log.js';
 import { ReportReplay } from '../../fleet/processes/report-replay.js';
 import { type StoredDocument, type StoredVerdict, type VerdictRow } from '../../fleet/verdict/verdict-row.js';
-import { groupedBy } from '../../platform/namespace/link-graph.js';
 import { type DriverView, gapMaxMs } from '../evidence/driver-view.js';
 import { Pasts } from '../evidence/past.js';
 import { RequestWatch } from '../evidence/request-watch.js';
@@ -85,7 +84,7 @@ export class Observer {
         readers.filter(({ row }) => isUnsupported(processes.get(row)!, name, inForce)).length || undefined,
       );
       const subject = { row: this.row, document, pasts };
-      return [...groupedBy(all, ({ app }) => app).values()].map((each) => withEarlierStates(each, subject));
+      return [...Map.groupBy(all, ({ app }) => app).values()].map((each) => withEarlierStates(each, subject));
     };
     const found = await Promise.all(documents.map(appsOf));
     this.row = {

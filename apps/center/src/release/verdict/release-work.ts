@@ -3,7 +3,6 @@ import { requestOutcomes, requestsCapability } from '@conclave/config-model';
 import { buildOf, nameOf, processOf } from '../../fleet/processes/identity.js';
 import { type StoredFinding } from '../../fleet/verdict/stored-requests.js';
 import { type VerdictRow } from '../../fleet/verdict/verdict-row.js';
-import { groupedBy } from '../../platform/namespace/link-graph.js';
 import { Pasts, probesMin } from '../evidence/past.js';
 import { affectedBy, durationOf, failuresOf, type Period } from '../evidence/periods.js';
 import { rateOf } from '../evidence/rates.js';
@@ -76,7 +75,7 @@ export function changeOf(
 ): Change {
   return {
     env,
-    sample: [...groupedBy(sample, buildOf).values()].map((canaries) => ({
+    sample: [...Map.groupBy(sample, buildOf).values()].map((canaries) => ({
       app: canaries[0]!.app,
       canaries,
       others: [],

@@ -17,7 +17,6 @@ import {
   type StoredRestartWatch,
   type VerdictRow,
 } from '../../fleet/verdict/verdict-row.js';
-import { groupedBy } from '../../platform/namespace/link-graph.js';
 import { type Finding, hasStartupValues } from './process-result.js';
 
 /** Bounds what a watch adds to a row. */
@@ -58,7 +57,7 @@ export function restartWatchOf(
     .filter((report) => awaitedOf(report, names).length > 0);
   if (waiting.length === 0) return undefined;
   const scriptOf = ({ id, row }: Report): string => JSON.stringify([id.app, row.script]);
-  const byScript = groupedBy(waiting, scriptOf);
+  const byScript = Map.groupBy(waiting, scriptOf);
   const earlierTasks = tasks.filter((each) => startOf(each) <= release.releasedAt);
   const taskScripts = new Set(earlierTasks.map(({ last }) => scriptOf(last)));
   const scripts = new Map(waiting.map(({ id, row }) => [nameOf(id), row.script]));

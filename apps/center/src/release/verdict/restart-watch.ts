@@ -4,7 +4,6 @@ import { buildOf, processOf } from '../../fleet/processes/identity.js';
 import { mayReturn, type Process } from '../../fleet/processes/lifecycle.js';
 import { type StoredPast, type StoredRequests } from '../../fleet/verdict/stored-requests.js';
 import { type RestartGroup, type StoredVerdict, type VerdictRow } from '../../fleet/verdict/verdict-row.js';
-import { groupedBy } from '../../platform/namespace/link-graph.js';
 import { type DriverView } from '../evidence/driver-view.js';
 import { workIn } from '../evidence/past.js';
 import { RequestWatch } from '../evidence/request-watch.js';
@@ -166,11 +165,11 @@ export class RestartWatch {
     const sampleOf = (generation: 'predecessors' | 'successors'): readonly Counted[] =>
       acrossBuilds(begun.flatMap((each) => countedIn(each.group, each[generation])));
     const canaries = sampleOf('successors').map((each) => ({ ...each, isNew: true }));
-    const others = groupedBy(sampleOf('predecessors'), buildOf);
+    const others = Map.groupBy(sampleOf('predecessors'), buildOf);
     const beginnings = [...this.runs.values()].map(({ upAt, workedAt = upAt }) => workedAt);
     return {
       env,
-      sample: [...groupedBy(canaries, buildOf)].map(([build, own]) => ({
+      sample: [...Map.groupBy(canaries, buildOf)].map(([build, own]) => ({
         app: own[0]!.app,
         canaries: own,
         others: others.get(build) ?? [],

@@ -1,7 +1,6 @@
 import { hasPassed } from '@conclave/center-api';
 import { isFailing } from '@conclave/config-model';
 import { type VerdictRow } from '../../fleet/verdict/verdict-row.js';
-import { groupedBy } from '../../platform/namespace/link-graph.js';
 import { countedOf } from '../evidence/sampling.js';
 import { type Probed } from '../evidence/signs-of-life.js';
 import { isOwn } from './findings.js';
@@ -21,6 +20,6 @@ export function witnessesOf(row: VerdictRow, results: readonly ProcessResult[]):
     .map(({ process }) => process.last)
     .filter((report) => !isFailing(report.row.health));
   const probed = [...new Set(reports)].map(countedOf).filter(({ takesProbes }) => takesProbes);
-  const byApp = groupedBy(probed, ({ app }) => app);
+  const byApp = Map.groupBy(probed, ({ app }) => app);
   return [...byApp.values()].slice(0, probedAppsMax).flatMap((own) => own.slice(0, probedPerApp));
 }
