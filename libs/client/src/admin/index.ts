@@ -54,6 +54,8 @@ export {
   type CreateNamespace,
   type CreateRelease,
   type CreateRollback,
+  type Redo,
+  type RollbackSecrets,
   type CreateRollout,
   type CreateTrial,
   type CreateUser,
