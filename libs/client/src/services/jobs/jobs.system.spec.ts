@@ -98,10 +98,12 @@ describe('the record of a job', () => {
     const deliver = world.store.delayRequest('txn', isWrite);
     await world.clock.advance(1_200);
     world.store.putKey(`${prefix}record`, jobRows.record.encode(await stored()));
+    const { revision } = world.store;
     deliver();
     await pass(1);
     expect([runs, await history()]).toEqual([[], ['missed 00:05']]);
-    expect((await stored()).entries[0]!.instance).toBeUndefined();
+    // The only write records the missed time.
+    expect(world.store.revision - revision).toBe(1n);
   });
 
   it('does not repeat a catch-up that has lost a conflict once a newer time is due', async () => {
