@@ -16,7 +16,7 @@ import { ClosedError, InvalidArgumentError, UnavailableError } from './base/erro
 import { HeldCalls, HeldStore } from './base/held-store.js';
 import { type ClientWarning, type Host, nodeHost } from './base/host.js';
 import { type KvStore } from './base/kv-store.js';
-import { CountedHold, heldUntil, heldWhileSubscribed } from './base/process-hold.js';
+import { CountedHold, heldUntil, heldWhileSubscribed, type Holder } from './base/process-hold.js';
 import { checkNodeVersion } from './base/node-version.js';
 import { type Clock, nodeRuntime, type Runtime } from './base/runtime.js';
 import { Stop, whenAborted } from './base/stop.js';
@@ -160,7 +160,8 @@ export interface ConclaveClient extends AsyncDisposable {
    * Cancels all waits, releases locks and leaderships, revokes the leases and closes the connection. The signals of
    * locks abort at once, but each lock is kept until its function has ended. Leaders resign, and resources stay
    * usable while the call waits for the work. It takes at most `drain`, or 6 s, and never rejects. Without a `drain`, work
-   * that takes longer keeps its hold and the connection. Inside such work, the call waits only for other work.
+   * that takes longer keeps its hold and the connection. Inside such work, the call waits for everything but that work,
+   * its hold and the disposal of resources.
    */
   close(options?: CloseOptions): Promise<void>;
 }
@@ -285,6 +286,7 @@ export class StoreClient implements ConclaveClient {
     readonly time: StoreTime;
     readonly drained: Stop;
     readonly disconnected: Stop;
+    readonly calls: Holder;
     readonly replaced$: KvStore['replaced$'];
   };
   /** `config`, with the members that only the client calls. */
@@ -294,12 +296,16 @@ export class StoreClient implements ConclaveClient {
    * date and the shared session. It does not keep the process running.
    */
   private readonly background: StoreAccess;
-  /** Invariant: once the client is closed, nothing of it keeps the process running. */
+  /** Invariant: once the client is closed, only {@link callHolds} and the release of a kept hold keep the process running. */
   private readonly holds: CountedHold;
+  /** The holds of calls with a timeout. They last until the disconnection, because the work of a kept hold awaits such calls. */
+  private readonly callHolds: CountedHold;
   private readonly host: Host;
   private readonly outage: StoreOutage;
   private readonly optionWarnings: OptionWarnings;
   private closed: Promise<void> | undefined;
+  /** Resolves when the instance's end is reported, and the configuration is no longer read. */
+  private configsClosed: Promise<void> | undefined;
 
   constructor(
     store: KvStore,
@@ -317,9 +323,10 @@ export class StoreClient implements ConclaveClient {
     const { hold, ...unheld } = host;
     this.holds = new CountedHold(() => hold?.() ?? (() => undefined));
     this.host = hold === undefined ? unheld : { ...unheld, hold: () => this.holds.hold() };
-    this.store = hold === undefined ? store : new HeldStore(store, this.host);
+    this.callHolds = new CountedHold(() => hold?.() ?? (() => undefined));
+    const calls = hold === undefined ? store : new HeldCalls(store, this.callHolds);
+    this.store = hold === undefined ? store : new HeldStore(calls, this.host);
     this.background = new StoreAccess(store, runtime, backoff, keyPrefix, unheld, this.ended);
-    const calls = hold === undefined ? store : new HeldCalls(store, this.host);
     const access = new StoreAccess(calls, runtime, backoff, keyPrefix, this.host, this.ended);
     this.kv = access.kv;
     this.watch = access.watches;
@@ -328,7 +335,7 @@ export class StoreClient implements ConclaveClient {
     logConnection(host.telemetry, network.connection$);
     const { connection$, cluster = noCluster } = network;
     const { warn } = host;
-    this.cluster = checkClusterArguments(heldCluster(cluster, this.host));
+    this.cluster = checkClusterArguments(heldCluster(cluster, this.host, this.callHolds));
     this.outage = new StoreOutage({
       connection$,
       endpoints$: cluster.endpoints$,
@@ -412,6 +419,7 @@ export class StoreClient implements ConclaveClient {
       kept,
       drained: this.drained,
       disconnected: this.disconnected,
+      calls: this.callHolds,
     };
   }
 
@@ -503,9 +511,17 @@ export class StoreClient implements ConclaveClient {
       this.closed = promise;
       resolve(this.shutDown(closeTimes(drain, leads), crashed));
     }
-    return callers.length === 0
-      ? this.closed
-      : Promise.race([this.closed, this.unclosed.othersEnded(callers)]);
+    return callers.length === 0 ? this.closed : Promise.race([this.closed, this.closeAllBut(callers)]);
+  }
+
+  /** Closes everything that the callers' work does not need. The rest follows when that work has ended. */
+  private async closeAllBut(callers: readonly Closable[]): Promise<void> {
+    const { kept, leases, sessions } = this.context;
+    await this.unclosed.othersEnded(callers);
+    await Promise.allSettled([this.configsClosed, kept.releasesEnded()]);
+    const used = new Set([...this.unclosed].flatMap((item) => item.usedLease?.() ?? []));
+    const spared = used.union(kept.leases).union(kept.reserved);
+    await Promise.all([sessions.close(spared), leases.close(spared)]);
   }
 
   private async shutDown(times: CloseTimes, crashed: boolean): Promise<void> {
@@ -527,13 +543,13 @@ export class StoreClient implements ConclaveClient {
     const { drained, closed } = drainAndClose([...open.keys()], times, this.unclosed);
     const workEnded = abortable(drained, this.drained).catch(() => undefined);
     // A job can outlast the work time, but the resources need the rest of the drain for their disposal.
-    internalsOf(this.configs)?.resources.keepUntil(
-      settledWithin(this.runtime.clock, times.leaderMs, drained),
-    );
+    const lastUse = settledWithin(this.runtime.clock, times.leaderMs, drained);
+    this.configsClosed = this.configs.close({ crashed });
     await Promise.allSettled([
       workEnded.then(() => this.drained.abort(new ClosedError())),
       closed,
-      this.configs.close({ crashed }),
+      this.configsClosed,
+      lastUse.then(() => internalsOf(this.configs)?.resources.close()),
     ]);
     await kept.releasesEnded();
     await sessions.close(kept.leases);
@@ -552,6 +568,7 @@ export class StoreClient implements ConclaveClient {
     // If the drain has run out, this ends the leases locally, and with them every wait for a release.
     void this.closeLeases();
     this.disconnected.abort(new ClosedError());
+    this.callHolds.end();
   }
 
   /** Revokes all leases but those of kept holds. */

@@ -134,6 +134,52 @@ describe('client.close()', () => {
     expect(world.store.keys()).toEqual([]);
   });
 
+  it("revokes other leases before it resolves in the caller's work, and spares those of running work", async () => {
+    const world = new FakeWorld();
+    const client = world.client();
+    const presence = await client.leases.grant();
+    await client.kv.put('presence', '1', { lease: presence.id });
+    await client.locks.mutex('bare').acquire();
+    const marker = await client.schedules.markRunning('sync');
+    const session = await client.locks.session();
+    let left: unknown;
+    const work = async (): Promise<void> => {
+      await client.close();
+      left = world.store.liveLeases;
+      await pause(world.clock, 1_000);
+    };
+    outcomeOf(client.locks.mutex('a', { session }).run(work));
+    await world.clock.settle();
+    expect(left).toEqual([marker?.id, session.leaseId]);
+    await world.clock.advance(1_000);
+    expect(world.store.liveLeases).toEqual([marker?.id]);
+  });
+
+  it("reports a crash before it resolves in the caller's work", async () => {
+    const world = new FakeWorld();
+    const client = world.client(
+      '',
+      world.clock,
+      { app: 'shop', env: 'prod', cache: false },
+      { scope: 'app' },
+    );
+    client.config.document$('application').subscribe();
+    await world.clock.advance(2_000);
+    let applyReport = (): void => undefined;
+    let closed: { readonly settled: boolean } | undefined;
+    const work = (): Promise<void> => {
+      applyReport = world.store.delayRequest('txn');
+      closed = outcomeOf(client.close({ crashed: true }));
+      return pause(world.clock, 3_000);
+    };
+    outcomeOf(client.locks.mutex('a').run(work));
+    await world.clock.advance(100);
+    expect(closed?.settled).toBe(false);
+    applyReport();
+    await world.clock.settle();
+    expect(closed?.settled).toBe(true);
+  });
+
   it('lets functions await it after another call has begun, without waiting for themselves or each other', async () => {
     const world = new FakeWorld();
     const client = world.client();

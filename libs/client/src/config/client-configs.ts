@@ -281,19 +281,17 @@ export class ClientConfigs implements Configs {
     return this.validators.add(validator, options);
   }
 
-  /** Ends all reading. Never rejects. */
+  /** Ends all reading and reporting. The client disposes of the resources separately. Never rejects. */
   async close(options: { readonly crashed?: boolean } = {}): Promise<void> {
     this.closed.abort();
     this.subscriptions.unsubscribe();
     this.classes.closeSources();
     this.reading?.freezes.close();
-    const disposed = this.resources.close();
     await this.reporter.close(options.crashed !== true);
     await this.reading?.reader.close();
     this.classes.closeRefs();
     this.delivery.close();
     this.outcomes.close();
-    await disposed;
   }
 
   /** Keeps the process running while there is a subscriber. The reading itself continues in the background. */

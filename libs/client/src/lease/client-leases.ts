@@ -139,7 +139,7 @@ export class ClientLeases implements Leases {
   /** Revokes every lease that this object has granted. Kept ones are still renewed, without keeping the process running. */
   async close(kept: ReadonlySet<Lease> = new Set()): Promise<void> {
     this.lost.close();
-    for (const lease of this.alive.intersection(kept)) lease.unref();
+    for (const lease of this.alive.intersection(kept)) lease.setReferenced(false);
     await Promise.all([...this.alive.difference(kept)].map((lease) => lease.revoke()));
   }
 }

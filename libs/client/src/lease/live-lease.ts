@@ -135,11 +135,11 @@ export class LiveLease implements Lease {
     this.holders -= 1;
   }
 
-  /** Lets the process exit although the lease has claims. It is renewed as before. */
-  unref(): void {
-    this.mayKeepProcess = false;
-    if (this.keepsProcess && this.loss === undefined)
-      this.wake(Math.max(0, this.beatAt - this.clock.monotonic()));
+  /** With false, the process can exit although the lease has claims. It is renewed as before. */
+  setReferenced(isReferenced: boolean): void {
+    if (isReferenced === this.mayKeepProcess) return;
+    this.mayKeepProcess = isReferenced;
+    if (this.loss === undefined) this.wake(Math.max(0, this.beatAt - this.clock.monotonic()));
   }
 
   /** Called when another request has reported that the lease does not exist. */

@@ -2,6 +2,7 @@ import { type ChurnSet } from '../base/churn-map.js';
 import { type Backoff } from '../base/backoff.js';
 import { type Host } from '../base/host.js';
 import { type KvStore } from '../base/kv-store.js';
+import { type Holder } from '../base/process-hold.js';
 import { type Clock, type Runtime } from '../base/runtime.js';
 import { type StoreTime } from '../base/store-time.js';
 import { type StopSignal } from '../base/stop.js';
@@ -40,4 +41,6 @@ export interface ServiceContext {
   readonly kept: KeptHolds;
   /** Aborts with a ClosedError when the client has closed its connection. Until then, draining work can write. */
   readonly disconnected: StopSignal;
+  /** Keeps the process running for a call with a timeout, until the disconnection. The holds of `host` end with `close`. */
+  readonly calls: Holder;
 }

@@ -163,8 +163,9 @@ export class Schedules {
   }
 
   private async markAt({ name, prefix, former }: Location, ttl: Duration): Promise<Lease | null> {
-    const { leases, drained } = this.context;
+    const { leases, drained, kept } = this.context;
     const lease = await leases.grant({ ttl });
+    kept.reserve(lease);
     const keys = { key: `${prefix}running`, twin: former === undefined ? undefined : `${former}running` };
     try {
       const outcome = await putOnce(this.context, { ...keys, value: this.newValue(), lease: lease.id });

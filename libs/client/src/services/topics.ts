@@ -73,13 +73,13 @@ export class Topics {
     if (time.isUnconfirmed) {
       // The caller may reuse its buffer during the wait.
       bytes = new Uint8Array(bytes);
-      await heldUntil(host, () => time.measure());
+      await heldUntil(this.context.calls, () => time.measure());
     }
     const value = encodeMessage(time.latest() + keepMs, bytes);
     for (;;) {
       this.published += 1;
       const key = `${keys.messages}${host.identity}-${this.published}-${randomName(random)}`;
-      const put = heldUntil(host, () =>
+      const put = heldUntil(this.context.calls, () =>
         putOnce({ kv, clock, newBackoff, closing: disconnected }, { key, value }),
       );
       const outcome = await explained(put, scopes, location);

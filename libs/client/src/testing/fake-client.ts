@@ -22,6 +22,8 @@ export class FakeWorld {
   time: ClientNetwork['time'];
   /** The addresses of the clients that are created from now on, as their caches record them. Default: none. */
   endpoints: Host['endpoints'];
+  /** How the clients that are created from now on keep their process running. Default: they do not. */
+  hold: Host['hold'];
   private clients = 0;
 
   /**
@@ -39,6 +41,7 @@ export class FakeWorld {
     const host: Host = {
       identity: `host:${this.clients}`,
       endpoints: this.endpoints,
+      hold: this.hold,
       warn: (warning) => this.warnings.push(warning),
       exit: (code) => this.exits.push(code),
     };

@@ -1,4 +1,5 @@
 import { type Duration, durationMs } from '../../base/duration.js';
+import { type Lease } from '../../lease/lease.js';
 import { type AwaitedWork } from './awaited-work.js';
 
 /** How long `close()` waits for running work, in milliseconds. */
@@ -20,6 +21,8 @@ export interface Closable {
   close?(): Promise<void>;
   /** True when the caller has the async context of its running work, and so may be a part of that work. */
   isCalledFromWork?(): boolean;
+  /** The lease that must stay alive until this is closed. */
+  usedLease?(): Lease;
 }
 
 const defaultDrainMs = 5_000;

@@ -7,11 +7,12 @@ import { type ConclaveError, FencedOffError, type LossReason, NotHeldError } fro
 import { type ClientWarning } from '../../base/host.js';
 import { KeyNamespace } from '../../base/key-range.js';
 import { type CallOptions } from '../../base/kv-store.js';
-import { heldUntil } from '../../base/process-hold.js';
+import { heldUntil, type Release } from '../../base/process-hold.js';
 import { type Timer } from '../../base/runtime.js';
 import { Stop } from '../../base/stop.js';
 import { compare, type Comparison, op } from '../../kv/operations.js';
 import { type TxnBuilder, type TxnResult } from '../../kv/txn.js';
+import { type Lease } from '../../lease/lease.js';
 import { type WatchSignal } from '../../watch/resuming-watch.js';
 import { type Claim } from './claim.js';
 import { type DrainTimes } from './closing.js';
@@ -88,6 +89,8 @@ export abstract class HeldClaim implements Held {
   private releasing: Promise<void> | undefined;
   /** Set once the keys are being deleted, or are lost. */
   private deletion: Promise<void> | undefined;
+  /** Set while the keys are kept for work, and so do not keep the process running. */
+  private endUnref: Release | undefined;
   private leaseValidity: Exclude<Validity, { kind: 'lost' }> | undefined;
   private limit: HoldLimit | undefined;
   private limitTimer: Timer | undefined;
@@ -305,6 +308,10 @@ export abstract class HeldClaim implements Held {
     return !this.functions.isIdle && isInChain(this);
   }
 
+  usedLease(): Lease {
+    return this.claim.session.lease;
+  }
+
   protected get isWorking(): boolean {
     return !this.functions.isIdle;
   }
@@ -316,13 +323,15 @@ export abstract class HeldClaim implements Held {
   /** True if the hold has ended under running work that may keep the keys. `release` is then called later. */
   protected keepKeysForWork(release: () => Promise<void>): boolean {
     if (this.isHeld() || !this.keepsKeys || !this.isWorking) return false;
-    return this.context.kept.keep({
+    const isKept = this.context.kept.keep({
       what: this.kind.what,
       lease: this.claim.session.lease,
       limitAt: () => this.keysLimitAt,
       workEnded: () => this.workEnded(),
       release,
     });
+    if (isKept) this.endUnref ??= this.claim.session.unrefClaim();
+    return isKept;
   }
 
   /** Ends this because the process exits. The caller deletes the keys. */
@@ -397,16 +406,22 @@ export abstract class HeldClaim implements Held {
     this.context.open.delete(this);
     this.context.exitClaims.delete(this.claim);
     this.onOver();
+    this.endUnref?.();
   }
 
   private async finish(): Promise<void> {
     // The clock decides here too: an expired lock is reported as lost, not as released.
     if (!this.isHeld()) return;
+    this.markReleased();
+    await this.deleteKeys();
+    this.ended('released');
+  }
+
+  /** Ends the hold without a loss. The keys stay until {@link deleteKeys}. */
+  protected markReleased(): void {
     this.over = 'released';
     this.stopListening();
     this.validity.complete();
-    await this.deleteKeys();
-    this.ended('released');
   }
 
   private onOwnKey(signal: WatchSignal): void {

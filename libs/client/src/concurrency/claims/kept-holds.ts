@@ -41,12 +41,13 @@ function delayedRelease(what: string): ClientWarning {
  * Keeps the keys of running work after the default times have passed, so that no other holder overlaps it. A closed
  * client keeps its connection and these leases until it is idle.
  *
- * Invariant: only a release keeps the process running, and for at most `releaseMs`.
+ * Invariant: a kept hold does not keep the process running. Its release does, for at most `releaseMs`.
  */
 export class KeptHolds {
   private readonly waits = new Map<KeptHold, Wait>();
   private readonly unreleased = new AwaitedWork<KeptHold>();
   private readonly releases = new Set<Promise<void>>();
+  private readonly reservedLeases = new Set<Lease>();
   private clientLimitAt = Infinity;
 
   constructor(
@@ -60,6 +61,17 @@ export class KeptHolds {
 
   get leases(): ReadonlySet<Lease> {
     return new Set([...this.unreleased].map(({ lease }) => lease));
+  }
+
+  get reserved(): ReadonlySet<Lease> {
+    return this.reservedLeases;
+  }
+
+  /** Announces a lease that is kept if it outlasts the drain, so that `close()` does not revoke it earlier. */
+  reserve(lease: Lease): void {
+    if (lease.signal.aborted) return;
+    this.reservedLeases.add(lease);
+    whenAborted(lease.signal, () => this.reservedLeases.delete(lease));
   }
 
   idle(): Promise<void> {

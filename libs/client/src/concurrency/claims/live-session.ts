@@ -10,14 +10,15 @@ import { SessionWork } from './session-work.js';
 import { type Session } from './session.js';
 
 /**
- * Invariant: `uses` counts the claims whose key may exist. While there is one, the process keeps running. A
- * retired session closes when none is left.
+ * Invariant: `uses` counts the claims whose key may exist. The process keeps running while one of them is
+ * referenced. A retired session closes when none is left.
  */
 export class LiveSession implements Session {
   readonly work = new SessionWork();
   /** For the callers that pass this session. They share its keys, whichever client they use. */
   readonly queues = new LocalQueues<AcquisitionStop>();
   private uses = 0;
+  private unreferencedUses = 0;
   private isRetired = false;
   private release: Release | undefined;
 
@@ -59,15 +60,35 @@ export class LiveSession implements Session {
       throw new LeaseExpiredError('the session has ended', this.lease.lossReason ?? 'closed');
     }
     this.uses += 1;
-    if (this.uses === 1) this.release = this.holder.hold?.();
+    this.reviewProcessHold();
     this.lease.hold();
   }
 
   unuse(): void {
     this.uses -= 1;
-    if (this.uses === 0) this.release?.();
+    this.reviewProcessHold();
     this.lease.unhold();
     if (this.isRetired) this.closeIfUnused();
+  }
+
+  /** Lets the process exit in spite of one claim. Call the result once, after that claim's `unuse`. */
+  unrefClaim(): Release {
+    this.unreferencedUses += 1;
+    this.reviewProcessHold();
+    return () => {
+      this.unreferencedUses -= 1;
+      this.reviewProcessHold();
+    };
+  }
+
+  private reviewProcessHold(): void {
+    const isReferenced = this.uses > this.unreferencedUses;
+    this.lease.setReferenced(isReferenced || this.unreferencedUses === 0);
+    if (isReferenced) this.release ??= this.holder.hold?.();
+    else {
+      this.release?.();
+      this.release = undefined;
+    }
   }
 
   /** Stops accepting claims, and closes the session after the last one. */

@@ -1,5 +1,6 @@
 import { abortable } from '../../base/cancellation.js';
-import { type Holder, type Release } from '../../base/process-hold.js';
+import { type LeaseId } from '../../base/entry.js';
+import { heldUntil, type Holder, type Release } from '../../base/process-hold.js';
 import { type StopSignal } from '../../base/stop.js';
 import { type ClientLeases } from '../../lease/client-leases.js';
 import { type Lease } from '../../lease/lease.js';
@@ -42,6 +43,12 @@ export class SessionPool {
       granting.catch(() => undefined);
     }
     return abortable(granting, signal);
+  }
+
+  /** Takes over an existing lease as a session that is not shared. Only its claims keep the process running. */
+  async adopt(id: LeaseId, options: Parameters<ClientLeases['adopt']>[1]): Promise<LiveSession> {
+    const lease = await heldUntil(this.holder, () => this.leases.adopt(id, options));
+    return new LiveSession(lease, false, this.holder);
   }
 
   /** Shortens the pauses between connection attempts while a claim waits. Call the result when the wait ends. */

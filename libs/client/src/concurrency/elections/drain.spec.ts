@@ -134,6 +134,21 @@ describe("a leader's drain", () => {
     expect(world.store.keys()).toEqual([]);
   });
 
+  it.each([
+    [undefined, 60_000],
+    [2_000, 2_000],
+  ])('of %s at resign() keeps the key for a function of runWithin for %d ms', async (drain, keptMs) => {
+    const world = new FakeWorld();
+    const leadership = await world.client().elections.election('e').campaign();
+    void leadership.runWithin(() => pause(world.clock, 60_000));
+    await leadership.resign({ drain });
+    expect([leadership.signal.aborted, await leadership.done]).toEqual([true, 'resigned']);
+    await world.clock.advance(keptMs - 1);
+    expect(world.store.keys()).toEqual([leadership.key]);
+    await world.clock.advance(1);
+    expect(world.store.keys()).toEqual([]);
+  });
+
   it('is shortened by a later close()', async () => {
     const { clock, client, leadership, second } = await leading(hang, { drain: '20s' });
     void leadership.resign();

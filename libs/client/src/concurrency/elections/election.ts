@@ -24,7 +24,7 @@ import { observeHeld, tracedAcquiring } from '../claims/observed-holding.js';
 import { type ElectionState, participation, type ParticipateOptions } from './participation.js';
 import { explain, explained } from '../claims/permission-error.js';
 import { type QueueEntry, queueLengthOf, type QueueReading } from '../claims/queue-entries.js';
-import { LiveSession } from '../claims/live-session.js';
+import { type LiveSession } from '../claims/live-session.js';
 import { isSameLeader } from './same-leader.js';
 
 export type ElectionOptions = Omit<LockOptions, 'value' | 'releaseOnExit'> & {
@@ -212,7 +212,7 @@ export class Election {
   /** Takes over the recorded lease as a session for this leadership only. */
   private async adopted(record: LeadershipRecord, options: ResumeOptions): Promise<LiveSession> {
     try {
-      const session = new LiveSession(await this.context.leases.adopt(record.leaseId, options));
+      const session = await this.context.sessions.adopt(record.leaseId, options);
       session.use();
       session.retire();
       return this.context.log.opened(session);

@@ -56,7 +56,7 @@ export interface Leadership extends Held {
    * Waits for the leader's work to finish, then transfers leadership to the next candidate. The call waits at most for
    * `drain`, or 5 s, and until the local lease deadline at the time of this call. After that, `signal` aborts, but the next
    * candidate still waits for the work, unless a `drain` has passed. Idempotent: the first `drain` applies, and the first
-   * `to` that is given before the work ends.
+   * `to` that is given before the work ends. The call does not wait for a function of `runWithin`, but the next candidate does.
    *
    * In the leader's own function, the call waits only for other work. The key stays until that function has ended. That
    * includes timers and listeners that the function has started; there, await `done` for the end of the leadership.

@@ -246,7 +246,7 @@ export class LiveLeadership extends HeldClaim implements Leadership {
   }
 
   private beginLastSteps(how: LossReason | 'resigned'): void {
-    for (const step of this.lastSteps.splice(0)) this.waitUntil(step(how));
+    for (const step of this.lastSteps.splice(0)) void this.perform(() => step(how));
   }
 
   private limitWork(): void {
@@ -279,19 +279,28 @@ export class LiveLeadership extends HeldClaim implements Leadership {
 
   /** Resolves when the key is deleted, or is kept for work that has outlasted the drain. It then runs again later. */
   private async drainAndDelete(): Promise<void> {
-    const again = (): Promise<void> => this.drainAndDelete();
     // A hold that `close()` has ended waits too, so that an exit in the same tick still follows `releaseOnExit`.
     if (this.hasWork || !this.isHeld()) await (this.drained = this.finishWork());
-    if (this.keepKeysForWork(again)) return;
+    if (this.keepKeyAfterDrain()) return;
     const to = this.successor;
     if (to !== undefined && this.keepsKeys)
       await this.cede(to).catch((error: unknown) =>
         this.logFailedTransfer(to, asConclaveError(error).message),
       );
     while (this.hasWork && this.isHeld()) await (this.drained = this.finishWork());
-    if (this.keepKeysForWork(again)) return;
+    if (this.keepKeyAfterDrain()) return;
     await this.giveBack();
     await this.deleteKeys();
+  }
+
+  /** A function of `runWithin` does not delay the end of the leadership, but it keeps the key like other work. */
+  private keepKeyAfterDrain(): boolean {
+    if (!this.hasWork && this.isWorking && this.isHeld()) {
+      this.markReleased();
+      this.loss.abort(new CancelledError(`${this.key} resigned`));
+      this.ended('released');
+    }
+    return this.keepKeysForWork(() => this.drainAndDelete());
   }
 
   /**

@@ -51,7 +51,6 @@ const timeoutMessage = /timed ?out|timeout(error|exception)|(?<![\w"'`./-])e?tim
 /** The resources of one client. */
 export class Resources {
   private readonly entries = new Set<Entry>();
-  private lastUse: Promise<unknown> | undefined;
 
   constructor(private readonly context: ResourceDependencies) {}
 
@@ -163,14 +162,8 @@ export class Resources {
 
   /** Never rejects. */
   async close(): Promise<void> {
-    await this.lastUse;
     const owned = [...this.entries].filter(({ outlivesClient }) => !outlivesClient);
     await Promise.all(owned.map(({ resource }) => resource.close()));
-  }
-
-  /** Delays {@link close}, so that work which the closing client still waits for can use the resources. */
-  keepUntil(lastUse: Promise<unknown>): void {
-    this.lastUse = lastUse;
   }
 
   private of(namespace: string): readonly Entry[] {

@@ -129,6 +129,27 @@ describe('a voluntary handover', () => {
     },
   );
 
+  it('does not let an @OnDeposed that awaits resign() wait for itself', async () => {
+    @Injectable()
+    class Resigner {
+      leadership: Leadership | undefined;
+      @OnElected('billing')
+      up(leadership: Leadership): void {
+        this.leadership = leadership;
+      }
+      @OnDeposed('billing')
+      async down(): Promise<void> {
+        await this.leadership?.resign();
+        told.push('resigner down');
+      }
+    }
+    const first = (await world.start({ providers: [Resigner] })).get(Resigner);
+    await world.start({ providers: [Worker] });
+    void first.leadership!.resign();
+    await world.clock.settle();
+    expect(told).toEqual(['resigner down', 'worker 1 up', 'worker 1 is up']);
+  });
+
   it('calls @OnDeposed when the drain has passed, and elects the next leader when @OnElected has ended too', async () => {
     const module = await world.compile({ providers: [Worker] });
     const first = module.get(Worker);

@@ -165,11 +165,11 @@ export const noCluster: ClusterApi = {
 };
 
 /** Wraps the cluster so that the process keeps running while a caller waits for an answer. */
-export function heldCluster(cluster: ClusterApi, holder: Holder): ClusterApi {
+export function heldCluster(cluster: ClusterApi, holder: Holder, calls: Holder = holder): ClusterApi {
   return {
-    members: (options) => heldUntil(holder, () => cluster.members(options)),
-    status: (endpoint, options) => heldUntil(holder, () => cluster.status(endpoint, options)),
-    call: (name, request, options) => heldUntil(holder, () => cluster.call(name, request, options)),
+    members: (options) => heldUntil(calls, () => cluster.members(options)),
+    status: (endpoint, options) => heldUntil(calls, () => cluster.status(endpoint, options)),
+    call: (name, request, options) => heldUntil(calls, () => cluster.call(name, request, options)),
     async *snapshot(options) {
       const release = holder.hold?.();
       try {
