@@ -95,10 +95,19 @@ class HeldSource {
     this.hold.abort(new CancelledError(`the subscriber of ${this.origin.title} has unsubscribed`));
   }
 
-  /** No further step of the source may begin, but one may still be running. */
+  /** A closed hold keeps its keys for running work, so the source stays subscribed to show the end of that work. */
   private lose(error: Error): void {
-    this.subscriptions.unsubscribe();
-    if (this.rejection === undefined) this.endAfterGrace(error);
+    const { held } = this.hold;
+    const stop = (): void => {
+      if (this.subscriptions.closed) return;
+      this.subscriptions.unsubscribe();
+      // No further step of the source begins, but one may still be running.
+      this.endAfterGrace(error);
+    };
+    if (this.rejection !== undefined) this.subscriptions.unsubscribe();
+    this.rejection ??= error;
+    if (held.whenKeysEnd === undefined) stop();
+    else held.whenKeysEnd(stop);
     for (const subscriber of this.running) subscriber.error(error);
     if (this.running.size === 0) this.end();
   }

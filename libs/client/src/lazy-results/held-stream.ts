@@ -5,6 +5,7 @@ import { inMicrotask } from '../base/runtime.js';
 import { type HeldCall, type HeldResult } from './hold.js';
 import { Reading } from './reading.js';
 import { StreamDemand } from './stream-demand.js';
+import { StreamWork } from './stream-work.js';
 
 /** The state of Node's streams and of the package readable-stream. No public member shows `ended`. */
 interface WithState {
@@ -50,14 +51,24 @@ function hasMethods(value: unknown, ...names: readonly string[]): boolean {
 /** Changes the stream in place, because its caller may need its class, its properties or its writable side. */
 export function holdStream(result: object, stream: Readable, call: HeldCall): HeldResult {
   const demand = new StreamDemand(stream);
-  const reading = new Reading(call, {
-    isAwaited: () => demand.isAwaited,
+  let isClosed = false;
+  const work = new StreamWork(stream, () => isClosed && reading.end());
+  const onClosed = (): void => {
+    isClosed = true;
+    reading.abandon();
+    // A step of a closed stream may never end, so the limit for an unread stream begins here.
+    reading.noteRead();
+    if (work.isIdle) reading.end();
+  };
+  const reading: Reading = new Reading(call, {
+    isAwaited: () => !isClosed && demand.isAwaited,
     close: (error) => {
       if (isStreamableFile(result)) abortResponseAt(error, result);
       destroy(stream, error);
     },
   });
-  observeEvents(stream, reading, demand);
+  observeEvents(stream, reading, demand, onClosed);
+  observeDestruction(stream, onClosed);
   observeReads(stream, reading, demand);
   if (hasMethods(stream, '_read')) {
     const read = stream._read.bind(stream);
@@ -80,7 +91,7 @@ function observeReads(stream: Readable, reading: Reading, demand: StreamDemand):
 }
 
 /** A listener would start the flow or hide an unhandled error, so this wraps `emit`. */
-function observeEvents(stream: Readable, reading: Reading, demand: StreamDemand): void {
+function observeEvents(stream: Readable, reading: Reading, demand: StreamDemand, onClosed: () => void): void {
   const emit = stream.emit.bind(stream) as (event: string | symbol, ...args: unknown[]) => boolean;
   const chains = heldChainStorage();
   stream.emit = (event: string | symbol, ...args: unknown[]): boolean => {
@@ -88,15 +99,25 @@ function observeEvents(stream: Readable, reading: Reading, demand: StreamDemand)
     if ((event === 'data' || event === 'end') && reading.check() !== undefined) return false;
     if (event === 'data' || event === 'pause') reading.noteRead();
     if (event === 'end') reading.end();
-    if (event === 'close' || (event === 'error' && stream.destroyed)) {
-      reading.abandon();
-      reading.end();
-    }
+    if (event === 'close' || (event === 'error' && stream.destroyed)) onClosed();
+    // A failed stream that stayed open would keep the lock, or continue without it.
+    else if (event === 'error') inMicrotask(() => stream.destroy());
     // The source does not await the listeners of its end, so they can request the lock again.
     return event === 'end' || event === 'close' || event === 'error'
       ? chains.run(undefined, emit, event, ...args)
       : emit(event, ...args);
   };
+}
+
+/** With `emitClose: false`, no event shows that the stream has closed. */
+function observeDestruction(stream: Readable, onClosed: () => void): void {
+  if (!hasMethods(stream, '_destroy')) return;
+  const close = stream._destroy.bind(stream);
+  stream._destroy = (cause, callback) =>
+    close(cause, (error) => {
+      onClosed();
+      callback(error);
+    });
 }
 
 /** The stream may have no reader yet. Its error must then not end the process, and must still reach a later reader. */

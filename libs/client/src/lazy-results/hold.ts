@@ -8,13 +8,15 @@ export interface HeldHandle {
   isHeld(): boolean;
   assertHeld(): void;
   runWithin<T>(fn: () => T): T;
+  /** After a loss, calls back once running work no longer keeps the keys. A test's own handle keeps none. */
+  whenKeysEnd?(callback: () => void): void;
 }
 
 /** The lock or leadership of one call. */
 export interface Hold {
   readonly held: HeldHandle;
   readonly clock: Clock;
-  /** How long a source may take to end after `abort`, or after a loss. */
+  /** How long a source may take to end after `abort`, or after the loss of its keys. */
   readonly graceMs: number;
   /** Aborts the function's signals, but keeps the lock or leadership. */
   readonly abort: (reason: Error) => void;

@@ -1,9 +1,10 @@
 import { once } from 'node:events';
 import { Socket } from 'node:net';
-import { PassThrough, Readable, Writable } from 'node:stream';
+import { PassThrough, Readable, Transform, Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
+import { createGzip } from 'node:zlib';
 import { StreamableFile } from '@nestjs/common';
-import { lastValueFrom, Subject, toArray } from 'rxjs';
+import { defer, lastValueFrom, Subject, toArray } from 'rxjs';
 import { beforeEach, describe, expect, it, vi } from 'vitest';
 import { pause } from '../base/cancellation.js';
 import { type ConclaveClient, currentLock, type LockHandle, type RunOptions } from '../index.js';
@@ -143,7 +144,102 @@ describe.for(asyncKinds)('%s with a slow source', ([, create]) => {
   });
 });
 
+describe('a running step', () => {
+  const step = (): Promise<void> => pause(world.clock, stepMs);
+  const streams: [string, () => Readable][] = [
+    ['a stream of a generator', () => Readable.from(rows())],
+    [
+      'a transform',
+      () =>
+        Readable.from(['row']).pipe(
+          new Transform({ transform: (_row, _encoding, done) => void step().then(() => done()) }),
+        ),
+    ],
+    [
+      'a flush',
+      () => Readable.from([]).pipe(new Transform({ flush: (done) => void step().then(() => done()) })),
+    ],
+    ['an async read', () => new Readable({ read: step as () => void })],
+  ];
+  const read = async (create: () => Readable): Promise<Readable> =>
+    (await locked(create)).on('error', () => undefined).resume();
+
+  async function expectLockUntilStepEnds(): Promise<void> {
+    await pass(stepMs - 1);
+    expect(isLocked()).toBe(true);
+    await pass(1);
+    expect(isLocked()).toBe(false);
+  }
+
+  beforeEach(() => void (stepMs = 200_000));
+
+  it.for(streams)('of %s keeps the lock after close()', async ([, create]) => {
+    await read(create);
+    await pass();
+    void client.close();
+    await expectLockUntilStepEnds();
+  });
+
+  it.for(streams)('of %s keeps the lock after the reader has destroyed the stream', async ([, create]) => {
+    stepMs = 50_000;
+    const stream = await read(create);
+    await pass();
+    stream.destroy();
+    await expectLockUntilStepEnds();
+  });
+
+  it('of a destroyed stream that never calls back keeps the lock only as an unread stream does', async () => {
+    const stream = await read(() =>
+      Readable.from(['row']).pipe(new Transform({ transform: () => undefined })),
+    );
+    await pass();
+    stream.destroy();
+    await pass(65_000);
+    expect(isLocked()).toBe(false);
+  });
+
+  it('of zlib does not delay the release', async () => {
+    const gzip = await locked(() => createGzip({ level: 0 }));
+    gzip.write(Buffer.alloc(1_000_000));
+    await once(gzip, 'readable');
+    gzip.destroy();
+    await pass();
+    expect(isLocked()).toBe(false);
+  });
+
+  it('of an Observable keeps the lock after close()', async () => {
+    const result = outcomeOf(lastValueFrom(await locked(() => defer(step))));
+    void client.close();
+    await expectLockUntilStepEnds();
+    expect(result.error).toMatchObject({ code: 'lock-lost' });
+  });
+
+  it.for([
+    ['a drain that the user has set', { drain: '10s' }, (): void => undefined],
+    ['the end of the lease', {}, (): void => void world.store.expireLease(lock.leaseId)],
+  ] as const)('of an Observable is unsubscribed after close() at %s', async ([, options, end]) => {
+    const source$ = new Subject<number>();
+    outcomeOf(lastValueFrom(await locked(() => source$.asObservable())));
+    void client.close(options);
+    await pass(8_000);
+    expect([isLocked(), source$.observed]).toEqual([true, true]);
+    end();
+    await pass(20_000);
+    expect([isLocked(), source$.observed]).toEqual([false, false]);
+  });
+});
+
 describe('a stream from run', () => {
+  it.for<[string, (stream: Readable) => unknown]>([
+    ['emits an error', (stream) => stream.emit('error', new Error('no such table'))],
+    ['is destroyed', (stream) => stream.destroy()],
+  ])('releases the lock when it %s while it flows, without a close event', async ([, fail]) => {
+    const stream = await locked(() => new PassThrough({ emitClose: false }));
+    fail(stream.on('error', () => undefined).resume());
+    await pass();
+    expect([isLocked(), stream.destroyed]).toEqual([false, true]);
+  });
+
   it('stays the same object, so the caller can write to a Transform', async () => {
     const transform = new PassThrough();
     expect(await locked(() => transform)).toBe(transform);

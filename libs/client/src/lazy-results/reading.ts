@@ -52,7 +52,7 @@ export class Reading {
   /** Call it when the reader has closed the source before its end. */
   abandon(): void {
     const { hold, source } = this.call;
-    if (!this.hasEnded)
+    if (!this.hasEnded && this.failure === undefined)
       hold.abort(new CancelledError(`the result of ${source.title} was closed before its end`));
   }
 
@@ -67,7 +67,7 @@ export class Reading {
   }
 
   private failIfUnread(): void {
-    const { clock, abort } = this.call.hold;
+    const { clock, abort, graceMs } = this.call.hold;
     if (this.source.isAwaited()) this.noteRead();
     const leftMs = (this.lastReadAt ?? -Infinity) + nextReadWithinMs - clock.monotonic();
     if (leftMs > 0) {
@@ -77,15 +77,15 @@ export class Reading {
     const unread = this.lastReadAt === undefined ? 'its first 5 s' : 'a minute';
     const error = this.notHeld(`it was unread for ${unread}, so its lock was released`);
     this.fail(error);
+    if (!this.hasEnded) this.timer = clock.setTimer(graceMs, () => this.end());
     abort(error);
   }
 
+  /** It sets no time limit, because the source may still be working, and `close()` keeps the lock for that work. */
   private fail(error: Error): void {
     if (this.hasEnded || this.failure !== undefined) return;
-    const { clock, graceMs } = this.call.hold;
     this.failure = error;
     this.timer.cancel();
-    this.timer = clock.setTimer(graceMs, () => this.end());
     this.source.close(error);
   }
 

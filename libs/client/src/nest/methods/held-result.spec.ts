@@ -92,6 +92,16 @@ describe.each([
     expect([result.value, closed.settled]).toEqual(['paid', true]);
   });
 
+  it('keeps its key after the drain, until its source ends', async () => {
+    const hasKey = () => world.store.keys().some((key) => key.includes(name));
+    outcomeOf(lastValueFrom(await handlers[method](slow(50_000))));
+    void app.close();
+    await world.clock.advance(49_999);
+    expect(hasKey()).toBe(true);
+    await world.clock.advance(1);
+    expect(hasKey()).toBe(false);
+  });
+
   it('aborts its signal at an unsubscription, but not at its last value', async () => {
     await firstValueFrom(await handlers[method](defer(() => Promise.resolve(1))));
     await world.clock.settle();
