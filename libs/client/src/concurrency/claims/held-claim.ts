@@ -91,6 +91,7 @@ export abstract class HeldClaim implements Held {
   private deletion: Promise<void> | undefined;
   /** Set while the keys are kept for work, and so do not keep the process running. */
   private endUnref: Release | undefined;
+  private onDeletion: (() => void)[] | undefined;
   private leaseValidity: Exclude<Validity, { kind: 'lost' }> | undefined;
   private limit: HoldLimit | undefined;
   private limitTimer: Timer | undefined;
@@ -394,11 +395,18 @@ export abstract class HeldClaim implements Held {
     return this.deletion === undefined;
   }
 
+  /** Calls back when the keys that a closed hold has kept for its work are deleted, or at once if it has kept none. */
+  whenKeysEnd(callback: () => void): void {
+    if (this.over === 'closed' && this.keepsKeys) (this.onDeletion ??= []).push(callback);
+    else callback();
+  }
+
   /** Idempotent; never rejects. */
   protected deleteKeys(): Promise<void> {
     if (this.deletion !== undefined) return this.deletion;
     this.context.exitClaims.released(this.claim);
     this.deletion = this.claim.withdraw().then(() => this.leave());
+    for (const callback of this.onDeletion ?? []) callback();
     return this.deletion;
   }
 

@@ -6,6 +6,7 @@ import { type DistributedMutex, isHeldByClient, type LockHandle } from '../../co
 import { type KeepHold } from '../../lazy-results/held-result.js';
 import { hasMark, type MethodCall, type MethodSite } from '../methods/wrapped-method.js';
 import { logger } from '../module/logger.js';
+import { type LockWait } from './lock-waits.js';
 import { type HandUp } from './outer-call.js';
 import { type OuterElections } from './outer-elections.js';
 import { waitOfRequest } from './request-end.js';
@@ -18,6 +19,7 @@ interface CallContext {
   readonly keep: KeepHold;
   /** Present if other decorators are above the lock. */
   readonly handUp: HandUp | undefined;
+  readonly wait: LockWait | undefined;
   readonly elections: OuterElections;
   /** Called when the work has succeeded, before the release. */
   readonly onResult: () => void;
@@ -41,7 +43,10 @@ export class LockedCall {
   ) {}
 
   async run(): Promise<unknown> {
-    const { signal, forget } = waitOfRequest(this.call.args);
+    const { wait } = this.context;
+    const { signal: requestSignal, forget } = waitOfRequest(this.call.args);
+    const signal =
+      wait && requestSignal ? AbortSignal.any([wait.signal, requestSignal]) : (wait?.signal ?? requestSignal);
     const options = { ...this.plan.run, ...(signal === undefined ? {} : { signal }) };
     // The result is wrapped, because `run` would otherwise hold a lazy one a second time.
     const locked = async (held: LockHandle): Promise<{ readonly result: unknown }> => {
@@ -53,6 +58,7 @@ export class LockedCall {
     try {
       return (await this.mutex.run(locked, options)).result;
     } catch (error) {
+      if (!this.hasBegun) wait?.signal.throwIfAborted();
       // The method itself may throw the same kinds of errors. Those are passed on.
       if (this.hasBegun || !isConclaveError(error)) throw error;
       if (error.code === 'lock-timeout') return this.busy(error);
@@ -82,6 +88,7 @@ export class LockedCall {
     const { stopping, site, elections } = this.context;
     elections.assertHeld();
     this.hasBegun = true;
+    this.context.wait?.end();
     // `stopping` keeps a reference for each combined signal, and lasts as long as the application.
     const isCombined = handle !== undefined && hasMark(site, 'stopSignal');
     const stopSignal = isCombined ? AbortSignal.any([stopping, handle.signal]) : stopping;

@@ -1,3 +1,4 @@
+import { AsyncResource } from 'node:async_hooks';
 import { Readable } from 'node:stream';
 import { Module, SetMetadata, type Type } from '@nestjs/common';
 import { LazyModuleLoader } from '@nestjs/core';
@@ -168,6 +169,71 @@ describe('a decorator above @WithLock', () => {
     const Provider = decorated(sell, Audited, WithLock('stock'));
     const app = await world.start({ providers: [Provider] });
     expect((await callOnce(app.get(Provider))).error).toMatchObject({ name: 'DeadlockError' });
+  });
+});
+
+describe('a decorator above @WithLock that changes the async context', () => {
+  /** Runs each call in the context of the call that has found the queue idle. */
+  function Queued(): MethodDecorator {
+    const jobs: (() => Promise<void>)[] = [];
+    const drain = async (): Promise<void> => {
+      for (; jobs.length > 0; jobs.shift()) await jobs[0]!();
+    };
+    return Around((call) => {
+      const { promise, resolve, reject } = Promise.withResolvers<unknown>();
+      if (jobs.push(() => call().then(resolve, reject)) === 1) void drain();
+      return promise;
+    });
+  }
+
+  /** Runs the calls in no call's context, and the later ones first. */
+  function Pooled(): MethodDecorator {
+    const pool = new AsyncResource('pool');
+    let delayMs = 10;
+    return Around((call) => pause(world.clock, (delayMs -= 1)).then(() => pool.runInAsyncScope(call)));
+  }
+
+  async function callAll(Provider: Type<Worker>, ids: readonly number[], ms = 1_000): Promise<unknown[]> {
+    const worker = await instanceOf(Provider);
+    const outcomes = ids.map((id) => outcomeOf(worker.work(id)));
+    await world.clock.advance(ms);
+    expect(locks()).toBe('no lock');
+    return outcomes.map(({ value, error }) => value ?? error);
+  }
+
+  const sellOne = (id: unknown): unknown => (sell(), id);
+
+  it.for<[string, () => MethodDecorator[], number[]]>([
+    ['a queue above the transaction', () => [Queued(), Transactional], [1, 2, 3]],
+    ['a queue above the transaction, with equal arguments', () => [Queued(), Transactional], [1, 1, 1]],
+    ['a queue below the transaction', () => [Transactional, Queued()], [1, 2, 3]],
+    ['a pool', () => [Pooled(), Transactional], [1, 2, 3]],
+    ['a pool, with equal arguments', () => [Pooled(), Transactional], [1, 1, 1]],
+  ])('commits under the lock with %s', async ([, decorators, ids]) => {
+    expect(await callAll(decorated(sellOne, ...decorators(), WithLock('stock')), ids)).toEqual(ids);
+    expect(events.filter((event) => !event.startsWith('begin'))).toEqual(
+      ids.flatMap(() => committed.slice(1)),
+    );
+  });
+
+  it('can queue a retry behind another call', async () => {
+    const Retry = Around((call) => call().catch(() => call()));
+    const failingOnce = (id: unknown): unknown =>
+      events.push('method') === 1 ? Promise.reject(new Error('conflict')) : id;
+    expect(await callAll(decorated(failingOnce, Retry, Queued(), WithLock('stock')), [1, 2])).toEqual([1, 2]);
+  });
+
+  it('gets DeadlockError if it settles several calls together', async () => {
+    const batch: Promise<unknown>[] = [];
+    const Together = Around(async (call) => {
+      const result = call();
+      batch.push(result);
+      await Promise.resolve();
+      await Promise.allSettled(batch);
+      return result;
+    });
+    const Provider = decorated(sellOne, Together, Pooled(), WithLock('stock'));
+    expect(await callAll(Provider, [1, 2], 31_000)).toMatchObject([{ name: 'DeadlockError' }, 2]);
   });
 });
 

@@ -59,7 +59,7 @@ function wrapped(method: unknown, sites: readonly LockSite[]): unknown {
   if (known !== undefined) return known;
   const wrapper = new Proxy(method as Method, {
     apply: (target, instance: unknown, args: unknown[]) =>
-      new OuterCall(target, sites).run(() => target.apply(instance, args)),
+      new OuterCall(target, sites, { instance, args }).run(() => target.apply(instance, args)),
   });
   copyMetadata(method, wrapper);
   installed.add(wrapper);

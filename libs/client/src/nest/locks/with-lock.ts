@@ -18,6 +18,7 @@ import { commonScopingOf, scopeOptionsIn } from '../module/named-scopes.js';
 import { clockOf } from '../module/started-client.js';
 import { applicationOf } from '../shutdown/application.js';
 import { LockedCall } from './locked-call.js';
+import { type LockWait } from './lock-waits.js';
 import { type HandUp, OuterCall } from './outer-call.js';
 import { OuterElections } from './outer-elections.js';
 import { wrapWhenDecorated } from './outer-wrapper.js';
@@ -162,11 +163,12 @@ export function WithLock(
   const fixedNames = typeof lock === 'function' ? [] : checkedNames(lock, plan);
   return (target, key, descriptor) => {
     const locked = withConnections(plan.connection, (call, connections, site) => {
-      const names = typeof lock === 'function' ? lock.apply(call.instance, [...call.args]) : fixedNames;
-      const mutex = lockOf(connections, checkedNames(names, plan), plan);
+      const given = typeof lock === 'function' ? lock.apply(call.instance, [...call.args]) : fixedNames;
+      const names = checkedNames(given, plan);
+      const mutex = lockOf(connections, names, plan);
       const { work } = applicationOf(connections);
       const clock = clockOf(connections.options(plan.connection));
-      const run = (keep: KeepHold, handUp?: HandUp): Promise<unknown> => {
+      const run = (keep: KeepHold, handUp?: HandUp, wait?: LockWait): Promise<unknown> => {
         const onResult = (): void => work.noteReleasing(running);
         const running = new LockedCall(mutex, plan, call, {
           stopping: work.stopping,
@@ -174,14 +176,17 @@ export function WithLock(
           site,
           keep,
           handUp,
+          wait,
           elections,
           onResult,
         }).run();
         return work.trackLocked(running, site.title);
       };
-      const outer = OuterCall.of(method);
+      const outer = OuterCall.find(method, call);
       return withMethodResult(site, (keep) =>
-        outer === undefined ? run(keep) : outer.extend(method, (handUp) => run(keep, handUp)),
+        outer === undefined
+          ? run(keep)
+          : outer({ title: site.title, names, clock }, (handUp, wait) => run(keep, handUp, wait)),
       );
     });
     const method: object = wrapMethod('@WithLock', target as object, key, descriptor, locked);
