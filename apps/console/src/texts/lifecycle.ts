@@ -2,7 +2,7 @@
 export const lifecycleEn = {
   environments: 'Environments',
   environmentsText:
-    'Lists show environments in this order. The console marks production environments with a color and a label.',
+    'Lists show environments in this order. In a production environment, a release bakes for a minute, and is rolled back if it breaks instances.',
   environmentsHit: 'Environments: create, order, clone, delete',
   newEnv: 'New environment',
   noEnvs: 'There are no environments.',
@@ -77,7 +77,7 @@ export const lifecycleEn = {
 
 export const lifecycleZh: Readonly<Record<keyof typeof lifecycleEn, string>> = {
   environments: '环境',
-  environmentsText: '列表按此顺序显示环境。控制台会用颜色和标签标记生产环境。',
+  environmentsText: '列表按此顺序显示环境。在生产环境中，每次发布都会观察一分钟，导致实例出错时会自动回滚。',
   environmentsHit: '环境：新建、排序、克隆、删除',
   newEnv: '新建环境',
   noEnvs: '暂无环境。',
