@@ -210,13 +210,17 @@ describe('a rollback', () => {
       isInForce: true,
     });
 
+    await center.drafts.discard(ann, billing, (await center.drafts.read(ann, billing)).draft!.revision);
+    await center.drafts.edit(ann, billing, { set: { a: 3 } });
+    await center.drafts.edit(ann, limits, { set: { x: 3 } });
+    await center.releases.release(ann, { env: 'prod', documents: [billing, limits] });
     await released(billing, 'a: 4\n');
     const again = await center.rollbacks.rollback(ann, limits);
     expect(again).toMatchObject({
-      documents: [{ namespace: 'limits', release: '4' }],
-      movedOn: [{ namespace: 'billing', release: '4' }],
+      documents: [{ namespace: 'limits', release: '5' }],
+      movedOn: [{ namespace: 'billing', release: '5' }],
     });
-    expect(await contentOf(limits)).toBe('x: 2\n');
+    expect([await contentOf(billing), await contentOf(limits)]).toEqual(['a: 4\n', 'x: 1\n']);
   });
 
   it('to a named release restores one namespace, and refuses a release that does not exist', async () => {
@@ -296,21 +300,22 @@ describe('instances', () => {
     await report('one', running(1n, 'applied'));
     await report('two', running(1n, 'rejected', 'max: too high'));
     await report('three', running(0n, 'applied'));
-    await conclave.settle();
-    expect(await center.instances.progress(ann, billing)).toEqual({
-      app: 'shop',
-      namespace: 'billing',
-      release: '1',
-      applied: 1,
-      pending: 1,
-      rejected: 1,
-      unconfirmed: 1,
-      hasObservedFailure: true,
-      laggards: [
-        { instance: 'two', state: 'rejected', error: 'max: too high' },
-        { instance: 'three', state: 'pending' },
-      ],
-    });
+    await expect
+      .poll(() => center.instances.progress(ann, billing))
+      .toEqual({
+        app: 'shop',
+        namespace: 'billing',
+        release: '1',
+        applied: 1,
+        pending: 1,
+        rejected: 1,
+        unconfirmed: 1,
+        hasObservedFailure: true,
+        laggards: [
+          { instance: 'two', state: 'rejected', error: 'max: too high' },
+          { instance: 'three', state: 'pending' },
+        ],
+      });
     expect(await center.instances.list(ann, 'prod', 'shop')).toHaveLength(3);
   });
 

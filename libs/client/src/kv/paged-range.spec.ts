@@ -106,9 +106,7 @@ describe('pages', () => {
     expect(() => client.kv.pages('k', { pageSize: 0 })).toThrow('pageSize: 0');
     expect(() => client.kv.pages('k', { countOnly: true } as object)).toThrow('countOnly');
     const sort = { by: 'mod', order: 'ascend' } as const;
-    expect(() => client.kv.stream('k', { sort } as object)).toThrow(
-      'sort: pages are sorted by ascending key',
-    );
+    expect(() => client.kv.stream('k', { sort } as object)).toThrow("the option 'sort' is not supported");
   });
 });
 

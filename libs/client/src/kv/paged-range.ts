@@ -21,10 +21,5 @@ export function pagedRange(store: KvStore, names: KeyNamespace, key: Key, option
   if (!Number.isSafeInteger(pageSize) || pageSize < 1) {
     throw new InvalidArgumentError(`pageSize: ${pageSize} is not a positive integer`);
   }
-  const { sort, countOnly } = options as RangeOptions;
-  if (countOnly === true) throw new InvalidArgumentError('countOnly: there is nothing to page; use range()');
-  if (sort !== undefined && (sort.by !== 'key' || sort.order !== 'ascend')) {
-    throw new InvalidArgumentError('sort: pages are sorted by ascending key; use range() for another order');
-  }
   return new RangeReader(store, rangeRequest(names, key, options), { pageSize, call: options });
 }

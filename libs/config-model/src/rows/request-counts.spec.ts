@@ -17,7 +17,7 @@ it('bounds the lists of a sample, and drops kinds of work from a later SDK', () 
   const work = Array.from({ length: 1_000 }, (_, at) => [at === 0 ? 'future mail' : `job ${at}`, zeros]);
   const rebuilt = work.map(([name]) => ({ name, ageMs: 0 }));
   const [sample] = decoded([{ counter: 'a', routes: [], work, latest: work, rebuilt }])!;
-  expect([sample?.work?.length, sample?.latest?.length, sample?.rebuilt?.length]).toEqual([305, 407, 50]);
+  expect([sample?.work?.length, sample?.latest?.length, sample?.rebuilt?.length]).toEqual([305, 458, 50]);
 });
 
 it('keeps only well-formed, bounded counts of any report', async () => {

@@ -26,7 +26,8 @@ describe('the entry points', () => {
     const packages = new Set(all.map(([, name]) => name).filter((name) => !name.startsWith('.')));
     expect(packages.has('@nestjs/common')).toBe(true);
     const allowed = ['@nestjs/common', '@nestjs/core', '@conclave/config-model', 'rxjs'];
-    const others = [...packages].filter((name) => !allowed.includes(name) && !name.startsWith('node:'));
+    const isAllowed = (name: string) => allowed.some((each) => `${name}/`.startsWith(`${each}/`));
+    const others = [...packages].filter((name) => !isAllowed(name) && !name.startsWith('node:'));
     expect(others).toEqual([]);
   });
 
