@@ -4,8 +4,8 @@ import { type ReleaseHead } from './release-digests.js';
 export type UndoHead = Pick<ReleaseHead, 'number' | 'basedOn' | 'createdAt' | 'restores' | 'restore'>;
 
 /**
- * `undo`: a rollback or a restore. `redo`: one that returns to the state which the previous release, an undo, has
- * replaced. `unknown`: either of the two, because releases before it are no longer retained. It counts as an undo.
+ * `undo`: a rollback or a restore. `redo`: a rollback to a release that was undone, or a restore that reverses the undo
+ * just before it. `unknown`: either of the two, because releases before it are no longer retained. It counts as an undo.
  */
 type Kind = 'change' | 'undo' | 'redo' | 'unknown';
 
@@ -14,17 +14,19 @@ type Kind = 'change' | 'undo' | 'redo' | 'unknown';
  * state before it is still safe to return to.
  */
 export class UndoneReleases<Head extends UndoHead = ReleaseHead> {
+  private readonly heads: Head[] = [];
   private readonly kinds = new Map<bigint, Kind>();
   /** A rollback is a copy of an earlier release, which may itself be a copy. */
   private readonly originals = new Map<bigint, bigint>();
   private readonly byNumber = new Map<bigint, Head>();
 
   /** @param heads the releases that have been current, oldest first. */
-  constructor(private readonly heads: readonly Head[]) {
+  constructor(heads: readonly Head[]) {
     for (const head of heads) {
       this.byNumber.set(head.number, head);
       this.originals.set(head.number, this.originalOf(head.restores ?? head.number));
       this.kinds.set(head.number, this.kindOf(head));
+      this.heads.push(head);
     }
   }
 
@@ -49,16 +51,20 @@ export class UndoneReleases<Head extends UndoHead = ReleaseHead> {
     });
   }
 
+  /** Call it before the release is added to `heads`, because only the history up to then decides. */
   private kindOf(head: Head): Kind {
     if (!isReturn(head)) return 'change';
     const previous = this.byNumber.get(head.basedOn);
     const kind = this.kinds.get(head.basedOn);
     if (previous === undefined || kind === 'unknown') return 'unknown';
-    return kind === 'undo' && this.reverses(head, previous) ? 'redo' : 'undo';
+    if (head.restores === undefined)
+      return kind === 'undo' && this.reverses(head, previous) ? 'redo' : 'undo';
+    const undo = this.undoOf(head.restores);
+    if (undo === undefined) return 'undo';
+    return this.kinds.get(undo.number) === 'undo' ? 'redo' : 'unknown';
   }
 
-  private reverses({ restores, restore }: Head, undo: Head): boolean {
-    if (restores !== undefined) return this.isSameContent(restores, undo.basedOn);
+  private reverses({ restore }: Head, undo: Head): boolean {
     const since = Math.max(this.byNumber.get(undo.basedOn)!.createdAt, undo.restore?.to ?? 0);
     return restore !== undefined && restore.to >= since && restore.to < undo.createdAt;
   }

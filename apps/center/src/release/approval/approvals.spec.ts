@@ -332,6 +332,17 @@ describe('a protected environment', () => {
     expect([await content(), await unapproved()]).toEqual(['version: 1\n', []]);
   });
 
+  it('exempts the undo of a redo that follows another release, but not the next redo', async () => {
+    await edit(2).then(() => approved(() => release()));
+    await rollback();
+    await edit(4).then(() => approved(() => release()));
+    expect(await approved(() => rollback('2')).then(content)).toBe('version: 2\n');
+    expect(await rollback().then(content)).toBe('version: 4\n');
+    await expect(rollback()).rejects.toMatchObject({ reason: 'redo' });
+    await requestOf(rollback('5'));
+    expect([await content(), await unapproved()]).toEqual(['version: 4\n', []]);
+  });
+
   it('requires approval to undo only a part of a release', async () => {
     for (const name of [billing, limits]) await edit(2, ann, name);
     await approved(() => release(ann, [billing, limits]));
