@@ -108,6 +108,21 @@ describe("an environment's default", () => {
     expect(await world.verdictAfter(5)).toMatchObject({ state: 'failed', notRolledBack: 'previous-failed' });
   });
 
+  it('returns to a manual rollback whose verdict has failed for a late effect of the undone release', async () => {
+    const a = await world.start('a');
+    await world.release('leak', {});
+    await stateAfter(3);
+    await world.base.any.center.rollbacks.rollback(ann, billing);
+    await stateAfter(1);
+    await crash(a);
+    expect(await stateAfter(1)).toBe('failed');
+    await world.start('a');
+    await stateAfter(75);
+    await world.release('bad', {});
+    expect(await world.verdictAfter(5)).toMatchObject({ state: 'failed', rollback: { isUnproven: true } });
+    expect((await world.history()).slice(0, 3)).toEqual(['5 restores 3', '4 failed', '3 restores 1 failed']);
+  });
+
   it('keeps a hotfix for a fleet that was not up', async () => {
     await world.start('a', { isStarting: true });
     await world.release('hotfix', { policy: { timeoutMs: 5_000 } });

@@ -24,6 +24,7 @@ import {
   type VerdictRow,
 } from '../../fleet/verdict/verdict-row.js';
 import { type NamedRelease, VerdictRows } from '../../fleet/verdict/verdict-rows.js';
+import { isReturn } from '../../pipeline/changes/undone-releases.js';
 import { defaultHistory, firstKeptRelease } from '../../pipeline/publishing/kept-history.js';
 import {
   type CommitPart,
@@ -47,6 +48,8 @@ type Fence = readonly Comparison[];
 
 interface EarlierVerdicts {
   readonly previous: readonly VerdictRow[];
+  /** Those of `previous` that are not of a rollback or a restore. */
+  readonly previousChanges: readonly VerdictRow[];
   readonly undone: readonly VerdictRow[];
 }
 
@@ -88,12 +91,11 @@ export class VerdictWrites {
   ): Promise<boolean> {
     if (toRollBack.length === 0) return this.end(stored, row, fence, needsFollowUp);
     if (await this.endIfRestored(stored, fence)) return false;
-    const { previous, undone } = await this.earlierVerdicts(row);
-    const hasFailed = hasPreviousFailed(row, { previous, undone });
+    const earlier = await this.earlierVerdicts(row);
+    const hasFailed = hasPreviousFailed(row, earlier);
     if (row.policy.rollBack === 'default' && hasFailed)
       return this.end(stored, { ...row, notRolledBack: 'previous-failed' }, fence);
-    const isUnproven =
-      hasFailed || previous.some(({ state }) => state === 'pending' || state === 'superseded') || undefined;
+    const isUnproven = hasFailed || earlier.previous.some(isInDoubt) || undefined;
     // Any failed namespace that is still current rolls back the whole group.
     for (const document of toRollBack) {
       const result = await this.rollBack(stored, row, document, fence, isUnproven).catch(obstacleOf);
@@ -179,7 +181,11 @@ export class VerdictWrites {
     );
     const rowsOf = async (releases: readonly NamedRelease[]): Promise<readonly VerdictRow[]> =>
       (await this.verdicts.of(releases)).flatMap((each) => each?.row ?? []);
-    return { previous: await rowsOf(previous), undone: await rowsOf(undone) };
+    return {
+      previous: await rowsOf(previous),
+      previousChanges: await rowsOf(previous.filter(({ head }) => !isReturn(head))),
+      undone: await rowsOf(undone),
+    };
   }
 
   private async releasesOf(
@@ -268,15 +274,19 @@ function withoutBaseline({ requests, ...row }: VerdictRow): VerdictRow {
 
 /**
  * An instance that was failing before the previous release too does not count against that. An automatic rollback has no
- * verdict, so that of the release which it has undone has the count.
+ * verdict, so that of the release which it has undone has the count. The failed verdict of a manual rollback or a
+ * restore does not count either, because the release that it has undone can still crash instances.
  */
-function hasPreviousFailed({ failedBefore = 0 }: VerdictRow, { previous, undone }: EarlierVerdicts): boolean {
+function hasPreviousFailed(
+  { failedBefore = 0 }: VerdictRow,
+  { previous, previousChanges, undone }: EarlierVerdicts,
+): boolean {
   const baselines = [
     ...previous,
     ...undone.filter(({ rollback }) => rollback && rollback.isUnproven !== true),
   ];
   return (
-    previous.some(isKnownToBeBad) ||
+    previousChanges.some(isKnownToBeBad) ||
     failedBefore > Math.max(0, ...baselines.map((each) => each.failingBefore ?? 0))
   );
 }
@@ -284,6 +294,10 @@ function hasPreviousFailed({ failedBefore = 0 }: VerdictRow, { previous, undone 
 /** A failure that may be intended, or that a user has cleared, leaves a release as a target for rollbacks. */
 function isKnownToBeBad({ state, notRolledBack, mayBeIntended, cleared }: VerdictRow): boolean {
   return isFailedVerdict(state) && notRolledBack !== 'not-caused' && (mayBeIntended ?? cleared) === undefined;
+}
+
+function isInDoubt(row: VerdictRow): boolean {
+  return row.state === 'pending' || row.state === 'superseded' || isKnownToBeBad(row);
 }
 
 /** False calls for another attempt. A check's message is not kept, because it can name what viewers cannot view. */
