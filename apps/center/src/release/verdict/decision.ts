@@ -135,7 +135,7 @@ function isFailedOrStuck({ deadline, observedMs }: VerdictRow, { state, cause }:
   return cause === 'handler' || cause === 'resource';
 }
 
-/** Instances that were already failing are ignored, unless all were, or the policy has a percentage. */
+/** Instances that were already failing are ignored, unless all were, their work has failed anew, or the policy has a percentage. */
 function countedFindings(
   { policy }: VerdictRow,
   all: readonly Finding[],
@@ -143,7 +143,7 @@ function countedFindings(
 ): readonly Finding[] {
   const ignoresFailing = policy.percentage === undefined && seen.hasBaseline;
   if (!ignoresFailing || all.every(wasFailing)) return all;
-  return all.filter((each) => !wasFailing(each) || hasPassed(each));
+  return all.filter((each) => !wasFailing(each) || hasPassed(each) || each.isWork === true);
 }
 
 /** The most urgent state of its namespaces. Work with warnings is never called working. */

@@ -105,11 +105,11 @@ const rows: readonly Row[] = [
   ['ran a pinned file', original({ source: 'pinned' }), 'unproven'],
 
   ['outlived one crash', original(), 'healthy', { earlierDeaths: [crash('x')] }],
-  ['outlived two crashes', original(), 'failing', twoCrashes],
+  ['outlived two crashes', original(), 'crashing', twoCrashes],
   [
     'outlived two crashes that were seen later',
     original(),
-    'failing',
+    'crashing',
     { others: [crashedEarlier('x'), crashedEarlier('y')] },
   ],
   [
@@ -136,7 +136,7 @@ const rows: readonly Row[] = [
     'healthy',
     { earlierDeaths: [crash('x'), crash('y', { app: 'blog' })] },
   ],
-  ['started after a crash', young, 'failing', { earlierDeaths: [crash('x')] }],
+  ['started after a crash', young, 'crashing', { earlierDeaths: [crash('x')] }],
   [
     'started well before a crash',
     original({}, { startedAt: releasedAt - 30_000 }),
@@ -153,13 +153,13 @@ const rows: readonly Row[] = [
   [
     'started after two such crashes',
     young,
-    'failing',
+    'crashing',
     { ...longRun, earlierDeaths: [...longRun.earlierDeaths, ...longRun.earlierDeaths] },
   ],
   [
     'started after a long start had failed',
     young,
-    'failing',
+    'crashing',
     { ...longRun, earlierDeaths: [crash('x', { startedAt: 0, wasUp: false })] },
   ],
   ['started after the only crash of a task', young, 'healthy', { ...tasks, earlierDeaths: [crash('x')] }],
@@ -180,8 +180,8 @@ const rows: readonly Row[] = [
     'failing',
     { others: [...others, original({}, unhealthy, 'n')] },
   ],
-  ['succeeds a crashed process', newcomer(), 'failing', { others, earlierDeaths: [crash('n')] }],
-  ['is new after two crashes', newcomer(), 'failing', twoCrashes],
+  ['succeeds a crashed process', newcomer(), 'crashing', { others, earlierDeaths: [crash('n')] }],
+  ['is new after two crashes', newcomer(), 'crashing', twoCrashes],
   ['is new after one crash', newcomer(), 'unproven', { others, earlierDeaths: [crash('x')] }],
   ['starts in the place of a healthy process', starting, 'healthy', { others: gone }],
   ['starts in a fleet of tasks', starting, 'healthy', tasks],

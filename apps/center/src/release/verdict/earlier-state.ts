@@ -39,11 +39,11 @@ const originalRules = orderedRules<Original, EarlierState>({
   'its health check or any other release had failed': ({ report, uses }) =>
     (isFailing(report.health) || uses.some(({ state }) => state === 'failed')) && 'failing',
   'its work had begun to fail': ({ pasts, result }) => pasts.wasFailing(result) && 'failing',
-  'its app was crashing': ({ crashes }) => isCrashing(crashes) && 'failing',
+  'its app was crashing': ({ crashes }) => isCrashing(crashes) && 'crashing',
   'it may be in a crash loop, because it started after a crash and less than a bake ago': (facts) => {
     const runMs = facts.row.releasedAt - (facts.report.startedAt ?? 0);
     const followsCrash = facts.crashes.some(({ ageMs }) => runMs < ageMs + timeouts.latestExpiryMs);
-    return runMs < defaultVerdictBakeMs && followsCrash && 'failing';
+    return runMs < defaultVerdictBakeMs && followsCrash && 'crashing';
   },
   'a handler or resource was busy with another release': ({ uses }) =>
     uses.some(({ cause }) => cause === 'handler' || cause === 'resource') && 'unproven',
@@ -67,7 +67,7 @@ interface Newcomer {
 const newcomerRules = orderedRules<Newcomer, EarlierState>({
   'it has the state of its predecessor': ({ originals, result }) => originals.get(result.instance),
   'its app was crashing, or its predecessor had crashed': ({ crashes, result }) =>
-    (isCrashing(crashes) || crashes.some(({ instance }) => instance === result.instance)) && 'failing',
+    (isCrashing(crashes) || crashes.some(({ instance }) => instance === result.instance)) && 'crashing',
   'it may continue a crash loop under a new name': ({ crashes }) => crashes.length > 0 && 'unproven',
   'its build was healthy': ({ healthyBuilds, result }) => healthyBuilds.has(result.build) && 'healthy',
   // A default build ID is incomplete until the process is up.

@@ -65,7 +65,7 @@ export function isToleratedCrash(finding: Finding): boolean {
 }
 
 export function wasFailing({ before }: Finding): boolean {
-  return before === 'failed' || before === 'failing';
+  return before === 'failed' || before === 'failing' || before === 'crashing';
 }
 
 export function isOwn({ documents }: VerdictRow, finding: Finding): boolean {

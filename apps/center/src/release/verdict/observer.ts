@@ -96,7 +96,9 @@ export class Observer {
     };
     const results = found.flatMap((apps) => apps?.flat() ?? []);
     const sample = sampleOf(this.row, results);
-    const findings = found.map((apps) => apps && withWork(findingsOf(apps), this.row, sample, this.work));
+    const findings = found.map(
+      (apps) => apps && withWork(findingsOf(apps), this.row, { results, sample }, this.work),
+    );
     return { findings, results, sample, hasBaseline: replay.start === 'release' };
   }
 

@@ -11,10 +11,10 @@ import { type VerdictRow } from '../../fleet/verdict/verdict-row.js';
 import { orderedRules } from '../ordered-rules.js';
 
 /**
- * A process at the release. `failed` with the previous release, or `failing` for another reason. `unproven`: it was
- * starting, or had not finished with the previous release.
+ * A process at the release. `failed` with the previous release, or `failing` for another reason. `crashing`: it had
+ * no failure, but may be in a crash loop. `unproven`: it was starting, or had not finished with the previous release.
  */
-export type EarlierState = 'healthy' | 'failed' | 'failing' | 'unproven';
+export type EarlierState = 'healthy' | 'failed' | 'failing' | 'crashing' | 'unproven';
 
 /** What one process contributes to a verdict. */
 export interface Finding {

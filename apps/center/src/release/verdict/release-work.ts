@@ -51,7 +51,8 @@ export function sampleOf(row: VerdictRow, results: readonly ProcessResult[]): re
         hasPast: isNew || pasts.has(each),
         ...countedOf(each.process.last),
         isNew,
-        wasFailing: wasFailing(each),
+        // A crash loop does not explain failed work.
+        wasFailing: wasFailing(each) && each.before !== 'crashing',
       };
     });
   const buildsWithPast = new Set(ranked.filter(({ hasPast }) => hasPast).map(buildOf));
@@ -88,16 +89,18 @@ export function changeOf(
   };
 }
 
-/** Adds what their work has shown to the findings of one namespace. */
+/** Adds what their work has shown to the findings of one namespace. A suspected crash loop prevents only the rollback. */
 export function withWork(
   findings: readonly Finding[],
   row: VerdictRow,
-  sample: readonly Counted[],
+  { results, sample }: { readonly results: readonly ProcessResult[]; readonly sample: readonly Counted[] },
   watch: RequestWatch,
 ): readonly Finding[] {
+  const crashing = new Set(results.filter(({ before }) => before === 'crashing').map(nameOf));
   const failed = failedWork(row)
     .filter(({ app }) => findings.some((each) => each.app === app))
-    .flatMap((finding) => failedInstances(finding, sample, watch));
+    .flatMap((finding) => failedInstances(finding, sample, watch))
+    .map((each): Finding => ({ ...each, before: crashing.has(nameOf(each)) ? 'crashing' : 'healthy' }));
   const failedNames = new Set(failed.map(nameOf));
   const hasServed = (instance: Counted): boolean =>
     successesOf(row, instance.app) >= exercisedFrom &&
@@ -141,7 +144,6 @@ function failedInstances(
     instance,
     state: 'failed',
     reason,
-    before: 'healthy',
     isWork: true,
   }));
 }

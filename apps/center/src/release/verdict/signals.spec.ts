@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { ann, billing, limits } from '../../testing/rollout-world.js';
 import { userWith } from '../../testing/test-center.js';
-import { type PodOptions, VerdictWorld } from '../../testing/verdict-world.js';
+import { crash, type PodOptions, VerdictWorld } from '../../testing/verdict-world.js';
 import { StatusService } from '../status/status.service.js';
 
 type Work = NonNullable<PodOptions['work']>;
@@ -46,6 +46,38 @@ async function issues() {
 const failure = { kind: 'release', state: 'failed', severity: 'error', cause: 'observed' };
 const activity = async () =>
   (await world.base.any.center.activity.list(ann, 'prod')).map(({ action }) => action);
+
+describe('a suspected crash loop', () => {
+  const restart = async (work: Work): Promise<void> => {
+    await crash(await world.start('a'));
+    await world.start('a', { work });
+    await world.verdictAfter(30);
+  };
+
+  it('prevents only the rollback of a release whose requests fail', async () => {
+    await restart(requests);
+    await world.release('500', {});
+    expect(await world.verdictAfter(25)).toMatchObject({
+      state: 'failed',
+      notRolledBack: 'previous-unproven',
+      work: { findings: [{ signal: 'server-errors', effect: 'fails' }] },
+    });
+  });
+
+  it('does not hide those failures next to a healthy instance that has no work', async () => {
+    await world.start('b');
+    await world.verdictAfter(60);
+    await restart(requests);
+    await world.release('500', {});
+    expect(await world.verdictAfter(70)).toMatchObject({ state: 'failed', notRolledBack: 'not-caused' });
+  });
+
+  it('does not fail a hotfix for requests that were already failing', async () => {
+    await restart((_, counter, now) => requests('500', counter, now));
+    await world.release('hotfix', {});
+    expect(await world.verdictAfter(65)).toMatchObject({ state: 'untested' });
+  });
+});
 
 describe('failed calls', () => {
   // The release changes the key `mode`.
