@@ -1,5 +1,6 @@
+import { type CreateRelease } from '@conclave/center-api';
 import { type ConclaveClient } from '@conclave/client';
-import { beforeAll, expect, it } from 'vitest';
+import { beforeAll, expect, it, vi } from 'vitest';
 import { Retries } from '../../e2e/center/retries.js';
 import { useFixture } from '../behavior-fixture.js';
 
@@ -52,6 +53,23 @@ it('fails the rerun of a failed release, until --expect-errors clears the failur
     'cleared  the failure of release 2',
   );
   expect(await run('release mail/billing')).toContain('cleared with --expect-errors: known');
+});
+
+it('asks a center of 0.6.0 to block rejected values in production, whether or not it waits', async () => {
+  await fixture.config('env', 'create', 'staging');
+  const sentPreflight = async (target: string, flag = ''): Promise<unknown> => {
+    await fixture.run(`config set blog/main mode=new${flag} --create --env ${target}`, 0);
+    const send = vi.fn(fetch);
+    const line = `config release blog/main --env ${target} ${flag}`.trim();
+    const { code, stderr } = await fixture.cli(line, { fetch: send });
+    expect(code, stderr).toBe(0);
+    const [, init] = send.mock.calls.find(([url]) => (url as string).endsWith('/releases'))!;
+    return (JSON.parse(init!.body as string) as CreateRelease).preflight;
+  };
+  for (const flag of ['', '--no-wait', '--wait'])
+    expect(await sentPreflight(env, flag)).toEqual({ block: true });
+  // Elsewhere, `block` would also try the resources.
+  expect(await sentPreflight('staging')).toBeUndefined();
 });
 
 it('says that it has marked an environment that --create has named production', async () => {

@@ -17,7 +17,7 @@ import { changedSettingLines, changeLines, counted, effectiveLines } from '../ba
 import { type MakeCommand } from '../base/define-command.js';
 import { requireEnv } from '../base/known-names.js';
 import { requestInUrl, warnOfDependentRequests } from '../base/open-requests.js';
-import { targetOf, withDefaultWait } from './policy-flags.js';
+import { targetOf, withProductionDefaults } from './policy-flags.js';
 import { affectedAppLines, preflightLines, reportPreflight } from './preflight-flags.js';
 import { exceptionLines, secretText } from './restore-command.js';
 import { summaryLine } from './rollout-lines.js';
@@ -228,7 +228,7 @@ async function apply(
   const request = await session.center.approvals.get({ env: session.env, id });
   await warnOfApplying(session, request);
   const target =
-    request.kind === 'release' && wait ? targetOf(await withDefaultWait(session, {})) : undefined;
+    request.kind === 'release' && wait ? targetOf(await withProductionDefaults(session, {})) : undefined;
   const result = await session.center.approvals.apply({ env: session.env, id });
   if ('preflight' in result) {
     // The approval has covered the override.

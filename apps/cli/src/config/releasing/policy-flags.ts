@@ -7,7 +7,7 @@ import { type WaitTarget } from './release-progress.js';
 export interface PolicyFlags {
   /** False for `--no-wait`. */
   readonly wait?: string | boolean;
-  /** Set by {@link withDefaultWait}. */
+  /** Set by {@link withProductionDefaults}. */
   readonly waitsByDefault?: true;
   readonly timeout?: string;
   readonly bake?: string;
@@ -17,21 +17,25 @@ export interface PolicyFlags {
 }
 
 interface ReleaseFlags extends PolicyFlags {
+  /** Set by {@link withProductionDefaults}. */
+  readonly isProduction?: true;
   readonly dryRun?: boolean;
   readonly rollout?: unknown;
   readonly gray?: unknown;
 }
 
 /** A direct release in production waits for its verdict. Call it before the release, so that a failure here changes nothing. */
-export async function withDefaultWait<Flags extends ReleaseFlags>(
+export async function withProductionDefaults<Flags extends ReleaseFlags>(
   { center, env }: ConfigSession,
   flags: Flags,
-): Promise<Flags> {
-  if ((flags.wait ?? flags.rollout ?? flags.gray) !== undefined || flags.dryRun === true) return flags;
+): Promise<Flags & ReleaseFlags> {
+  if ((flags.rollout ?? flags.gray) !== undefined) return flags;
   // A wrong flag needs no config center.
   policyOf(flags);
   const isProduction = (await center.envs()).some((each) => each.name === env && each.isProduction);
-  return isProduction ? { ...flags, waitsByDefault: true } : flags;
+  if (!isProduction) return flags;
+  const waitsByDefault = flags.wait === undefined && flags.dryRun !== true;
+  return { ...flags, isProduction, ...(waitsByDefault && { waitsByDefault }) };
 }
 
 /** Undefined if the command does not wait. @throws UsageError. */

@@ -15,7 +15,7 @@ import { withPinnedRollback } from '../base/unknown-outcome.js';
 import { namespaceOf, positiveInteger } from '../base/words.js';
 import { warnOfConflicts } from '../editing/conflicts.js';
 import { warnOfRelease } from '../reading/declared-command.js';
-import { type PolicyFlags, policyFields, targetOf, withDefaultWait } from './policy-flags.js';
+import { type PolicyFlags, policyFields, targetOf, withProductionDefaults } from './policy-flags.js';
 import {
   preflightArguments,
   type PreflightFlags,
@@ -69,7 +69,7 @@ export async function release(
 ): Promise<number> {
   const { env } = session;
   const plan = planOf(flags);
-  const options = await withDefaultWait(session, flags);
+  const options = await withProductionDefaults(session, flags);
   const { message: comment = '', dryRun = false, without = [], rollbackOnFailure = false } = options;
   const { allowMissingKeys, includeAborted, includeOthers } = options;
   const target = plan === undefined ? targetOf(options) : undefined;
@@ -94,7 +94,8 @@ export async function release(
   const outcome = await session.center.release({
     ...request,
     ...policyFields(options),
-    preflight,
+    // A config center of 0.6.0 lets a rejection block a release only with `block`.
+    preflight: options.isProduction === true ? { ...preflight, block: true } : preflight,
     skipUnchanged: true,
   });
   reportPreflight(session.terminal, outcome, preflight, { isBrief: preflightOptions(options) === undefined });
