@@ -202,8 +202,12 @@ export class VerdictsAreTrue extends Checker {
     );
   }
 
+  /** A rollback's failure can be a late effect of the release that it has undone. */
   private followsFailure({ commit }: Release, places: readonly Place[]): boolean {
-    return places.some((place) => isFailure(this.find(place.name, numberOf(commit.before, place))?.state));
+    return places.some((place) => {
+      const previous = this.find(place.name, numberOf(commit.before, place));
+      return previous?.isUndo === false && isFailure(previous.state);
+    });
   }
 
   private find(name: string, number: string): Release | undefined {

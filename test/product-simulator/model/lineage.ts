@@ -1,4 +1,7 @@
-/** `undo`: a rollback or a restore. `redo`: one that returns to what the release before it, an undo, has replaced. */
+/**
+ * `undo`: a rollback or a restore. `redo`: a rollback to content that is undone, or a restore to what the release before
+ * it, an undo, has replaced.
+ */
 export type ReleaseKind = 'change' | 'undo' | 'redo';
 
 /** How a rollback or a restore names the release to which it returns. */
@@ -15,10 +18,17 @@ export class Lineage {
   private current = '0';
   private replaced = '0';
   private readonly originals = new Map<string, string>();
+  /** By original: the latest release with that content. */
+  private readonly lastUses = new Map<string, string>();
+  /** The originals that an undo has replaced or skipped since they were last current. */
+  private readonly undone = new Set<string>();
 
   add(release: string, returned: Return | undefined): void {
-    this.kind = returned === undefined ? 'change' : this.isReversal(returned) ? 'redo' : 'undo';
+    this.kind = returned === undefined ? 'change' : this.isRedo(returned) ? 'redo' : 'undo';
+    if (this.kind === 'undo') this.undoSince(returned?.target);
     if (returned?.isCopy === true) this.originals.set(release, this.originalOf(returned.target));
+    this.lastUses.set(this.originalOf(release), release);
+    this.undone.delete(this.originalOf(release));
     [this.replaced, this.current] = [this.current, release];
   }
 
@@ -27,8 +37,14 @@ export class Lineage {
     return this.originals.get(release) ?? release;
   }
 
-  private isReversal({ target, isCopy }: Return): boolean {
-    if (this.kind !== 'undo') return false;
-    return isCopy ? this.originalOf(target) === this.originalOf(this.replaced) : target === this.replaced;
+  private undoSince(target = '0'): void {
+    for (const [original, release] of this.lastUses)
+      if (release === this.current || Number(release) > Number(target)) this.undone.add(original);
+  }
+
+  private isRedo({ target, isCopy }: Return): boolean {
+    return isCopy
+      ? this.undone.has(this.originalOf(target))
+      : this.kind === 'undo' && target === this.replaced;
   }
 }

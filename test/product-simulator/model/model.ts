@@ -95,7 +95,7 @@ export class Model {
     return this.lineages.getOrInsertComputed(`${env}/${name}`, () => new Lineage());
   }
 
-  /** The namespaces in which the latest commit has brought back the release that was just undone. */
+  /** The namespaces in which the latest commit has brought back a release that was undone. */
   redone({ released }: Commit): readonly Place[] {
     return released.filter((place) => this.lineage(place).kind === 'redo');
   }
