@@ -6,6 +6,7 @@ import { withOwnValue } from '../../config/values/lookup.js';
 import { writableCopy } from '../../config/values/writable-copy.js';
 import { logger } from '../module/logger.js';
 import { LiveValues } from './live-values.js';
+import { withOwnTypes } from './own-types.js';
 import { type ReadOwn, type ServiceChange, type ServiceHooks } from './service-hooks.js';
 import { StartupReads } from './startup-reads.js';
 
@@ -71,11 +72,19 @@ export class ConfigServiceBridge implements ServiceHooks {
     return withOwnValue(this.values.loadedFallback(path), () => this.fallback(path, [], this.live.own));
   }
 
-  /** The object of a `registerAs` factory with the released values. Without any, it is the same object. */
+  /**
+   * The object of a `registerAs` factory with the released values. Without any, it is the same object.
+   *
+   * @throws InvalidArgumentError if a released value does not convert to the type of the factory's own.
+   */
   releasedObject(name: string, own: unknown): unknown {
     const released = this.values.releasedAt(name);
     this.startupReads.createdObject(name, released.value);
-    return withOwnValue({ ...released, value: writableCopy(released.value) }, () => own as ConfigValue);
+    const merged = withOwnValue(
+      { ...released, value: writableCopy(released.value) },
+      () => own as ConfigValue,
+    );
+    return withOwnTypes(name, merged, own);
   }
 
   private liveVariable(name: string, rest: readonly unknown[], own: ReadOwn): unknown {

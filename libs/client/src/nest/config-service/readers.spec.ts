@@ -266,6 +266,35 @@ describe('an injected registerAs object', () => {
     },
   );
 
+  describe('with text in the release', () => {
+    class Tls {
+      verify = true;
+    }
+    const own = Object.freeze({ sync: true, port: 1, max: 2, ports: [1], tls: new Tls(), user: undefined });
+    const db = registerAs('db', () => own);
+    const startWith = (content: string) => {
+      center.publish({ main: { content } });
+      const providers = [{ ...byFactory, inject: [db.KEY] }];
+      return start(moduleOf({ providers }), theirs(db), ConclaveModule.forRoot(connection()));
+    };
+
+    it("has the types of the application's own members", async () => {
+      await startWith(
+        'db: { sync: "false", port: "64", max: "", ports: ["2"], tls.verify: "off", user: "7" }',
+      );
+      expect(served).toEqual([
+        { sync: false, port: 64, max: 2, ports: [2], tls: { verify: false }, user: '7' },
+      ]);
+      expect(own.tls.verify).toBe(true);
+    });
+
+    it('fails the start if a member does not convert, and does not show its value', async () => {
+      const error = await startWith('db: { port: planted, ports: "planted,2" }').catch(String);
+      expect(error).toContain("'db.port' must be a number; 'db.ports' must be a list");
+      expect(error).not.toContain('planted');
+    });
+  });
+
   it('has them with forFeature, and with only the loader', async () => {
     const feature = () => moduleOf({ imports: [ConfigModule.forFeature(pool)], providers: [byFactory] });
     await start(feature(), theirs(), ...ours());

@@ -99,10 +99,14 @@ function splitProviders(modules: ModulesContainer, added: ModulesContainer, peer
       service: ConfigServiceLike,
       all?: Connections,
     ): Promise<unknown> => {
-      if (all !== undefined) await followClasses(all, modules);
-      return isSplit
-        ? bridgeOf(service).releasedObject(name, value)
-        : rejectReleased(name, bridgeOf(service), all);
+      try {
+        if (all !== undefined) await followClasses(all, modules);
+        const bridge = bridgeOf(service);
+        return isSplit ? bridge.releasedObject(name, value) : rejectReleased(name, bridge);
+      } catch (error) {
+        await all?.abandon();
+        throw error;
+      }
     };
     waitsForRelease.add(useFactory);
     const provide = isSplit ? token : Symbol(`the check of registerAs('${name}')`);
@@ -122,28 +126,18 @@ function withOwnToken<T>(dependency: T): T {
 
 /** ConfigService reads the namespace of a config class once that class has accepted a release. */
 async function followClasses(connections: Connections, modules: ModulesContainer): Promise<void> {
-  try {
-    for (const { name, client, options } of connections.all()) {
-      if (options.configService === false) continue;
-      const classes = namespaceClassesOf(modules, name);
-      await refsOf(client, classes);
-      await new FollowedNamespaces(connections.values, client, options).addClasses(classes);
-    }
-  } catch (error) {
-    await connections.abandon();
-    throw error;
+  for (const { name, client, options } of connections.all()) {
+    if (options.configService === false) continue;
+    const classes = namespaceClassesOf(modules, name);
+    await refsOf(client, classes);
+    await new FollowedNamespaces(connections.values, client, options).addClasses(classes);
   }
 }
 
-/** @throws InvalidArgumentError (rejects) if the release changes an object that could not wait for it. */
-async function rejectReleased(
-  name: string,
-  bridge: ConfigServiceBridge,
-  connections: Connections | undefined,
-): Promise<void> {
+/** @throws InvalidArgumentError if the release changes an object that could not wait for it. */
+function rejectReleased(name: string, bridge: ConfigServiceBridge): void {
   const paths = bridge.startupReads.releasedPathsIn(name);
   if (paths === undefined) return;
-  await connections?.abandon();
   throw new InvalidArgumentError(
     `the release sets ${paths}, but registerAs('${name}') cannot wait for it, because the options of ConclaveModule.forRootAsync depend on a provider that injects that object; inject its KEY directly into those options, or move their values to another registerAs object`,
   );

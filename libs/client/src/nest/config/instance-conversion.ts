@@ -26,6 +26,11 @@ const typeNames = new Map<unknown, string>([
   [Object, 'an object'],
 ]);
 
+/** Completes the words "must be". */
+export function expectedValue(type: unknown): string {
+  return typeNames.get(type) ?? `an object of the class ${(type as Type).name}`;
+}
+
 /**
  * Converts the members of an instance to the types of their properties, because properties files, environment
  * variables and plain keys contain only text. It runs after class-transformer, so a `@Transform` gets the stored value.
@@ -84,7 +89,8 @@ export class InstanceConversion {
     return isChosen ? value : this.converted(value, declared, path);
   }
 
-  private converted(value: unknown, declared: ValueType | undefined, path: PropertyPath): unknown {
+  /** Converts one value, and records its mismatches. */
+  converted(value: unknown, declared: ValueType | undefined, path: PropertyPath): unknown {
     if (declared === undefined) return value;
     const { type, source, mayBeList } = declared;
     if (mayBeList === true && Array.isArray(value))
@@ -150,11 +156,9 @@ export class InstanceConversion {
   /** Records a mismatch, unless the class allows other types, and returns the value. */
   private rejected(value: unknown, { type, source }: ValueType, path: PropertyPath): unknown {
     if (source === 'union' || source === 'conditional') return value;
-    const { name } = type as Type;
-    const expected =
-      typeNames.get(type) ?? `an object of the class ${name}, or be converted to one by parse or @Transform`;
+    const remedy = typeNames.has(type) ? '' : ', or be converted to one by parse or @Transform';
     const hint = source === 'default' ? ' like its default; declare a union with @IsIn or @ValidateIf' : '';
-    this.mismatches.push({ path, type, message: `must be ${expected}${hint}` });
+    this.mismatches.push({ path, type, message: `must be ${expectedValue(type)}${remedy}${hint}` });
     return value;
   }
 }
