@@ -68,7 +68,7 @@ export function ConfigClass(options: DecoratedClassOptions): ClassDecorator {
       throw new InvalidArgumentError(`@ConfigClass of ${target.name}: set either namespace or keys`);
     }
     setClassOptions(target, complete);
-    addConfigClass(target.prototype as object);
+    addConfigClass(target);
     describeConfigClass(target, describeClass);
   };
 }

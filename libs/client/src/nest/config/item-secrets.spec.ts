@@ -13,6 +13,7 @@ const schema = z.object({ logins: z.array(login) });
 const planted = { password: 'planted' };
 
 class Login {
+  user?: string = undefined;
   @Secret() password: string = '';
 }
 
@@ -89,7 +90,7 @@ describe('a secret in the class of an item', () => {
       @Secret() url = '';
       links: { url: string }[] = [];
     }
-    const logins = (): ConfigTree[] => [{ ...planted }];
+    const logins = (): ConfigTree[] => [{ user: 'a', ...planted }];
     const values = { logins: logins(), hidden: logins(), typed: logins(), links: [{ url: '/' }] };
     expect(definitionOf(Undeclared).validate(values)).toEqual({
       violations: [expect.stringMatching(/^logins: Undeclared\.logins .*Login\.password.*@Type/)],
@@ -101,10 +102,44 @@ describe('a secret in the class of an item', () => {
     class Undeclared {
       @ConfigKey('logins') logins: Login[] = [];
     }
-    const text = printed(Undeclared, { logins: [planted] });
+    const text = printed(Undeclared, { logins: [{ user: 'a', ...planted }] });
     expect(text).toContain('cannot redact it');
     expect(text).not.toContain('planted');
   });
+
+  it('is a violation if the undeclared class has the same parent as the config class', () => {
+    class Credentials {
+      @Secret() token: string = '';
+    }
+    @ConfigClass({ namespace })
+    class Primary extends Credentials {
+      replicas: (Credentials & { host: string })[] = [];
+    }
+    @ConfigClass({ namespace })
+    class Unrelated {
+      replicas: object[] = [];
+    }
+    const values = { replicas: [{ host: 'a', token: 'planted' }] };
+    expect(printed(Primary, values)).toContain('Credentials.token cannot redact it');
+    expect(printed(Unrelated, values)).not.toContain('violations');
+  });
+
+  it.each([{ 'db-pass': 'planted' }, { auth: { pin: 'planted' } }])(
+    'is a violation under the path of its @ConfigKey: %j',
+    (item) => {
+      class Replica {
+        @ConfigKey('db-pass') @Secret() pass: string = '';
+        @Secret() @ConfigKey('auth.pin') code: string = '';
+      }
+      @ConfigClass({ namespace })
+      class Undeclared {
+        replicas: Replica[] = [];
+      }
+      const text = printed(Undeclared, { replicas: [item] });
+      expect(text).toContain('cannot redact it');
+      expect(text).not.toContain('planted');
+    },
+  );
 
   @ConfigClass({ namespace })
   class InSet {
@@ -127,5 +162,49 @@ describe('a secret in the class of an item', () => {
       record = { eu: Object.assign(new Login(), planted) };
     }
     expect(JSON.stringify(definitionOf(WithDefaults).declare?.())).not.toContain('planted');
+  });
+});
+
+describe('a member that only has the name of a secret', () => {
+  it('is accepted if the default declares it', () => {
+    class Unplaced {
+      @Secret() link: string = '';
+    }
+    class Site {
+      docs = { link: '/' };
+    }
+    @ConfigClass({ namespace })
+    class Pages {
+      docs = { link: '/', others: [] as Unplaced[] };
+      menu = [{ link: '/' }];
+      site = new Site();
+    }
+    const hook = z.object({ link: z.string() });
+    @ConfigClass({ namespace, schema: z.object({ hook }) })
+    class Hooks {
+      hook = { link: '' };
+    }
+    expect(printed(Pages, { menu: [{ link: '/a' }, { link: '/b' }] })).not.toContain('violations');
+    expect(printed(Hooks, { hook: { link: '/a' } })).not.toContain('violations');
+    expect(printed(Pages, { docs: { others: [{ link: 'planted' }] } })).toContain('cannot redact it');
+  });
+
+  it('is accepted if the class of the secret has a known place, unless the object has its shape', () => {
+    class Database {
+      @Secret() uri: string = '';
+      pool = 1;
+    }
+    @ConfigClass({ namespace })
+    class Storage {
+      database = new Database();
+    }
+    @ConfigClass({ namespace })
+    class Lists extends Storage {
+      items: object[] = [];
+    }
+    expect(printed(Lists, { items: [{ uri: '/a' }, { uri: '/b', event: 'paid' }] })).not.toContain(
+      'violations',
+    );
+    expect(printed(Lists, { items: [{ uri: 'planted', pool: 2 }] })).toContain('cannot redact it');
   });
 });

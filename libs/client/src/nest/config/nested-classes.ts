@@ -48,3 +48,15 @@ export function propertiesOf(type: Type): ReadonlySet<string> {
     ...Object.keys(defaultsOf(prototype)),
   ]);
 }
+
+/** These classes, and the classes that their properties declare on any level. */
+export function classesIn(types: Iterable<Type>): readonly Type[] {
+  const found = new Set(types);
+  // The loop also visits the classes that it adds.
+  for (const type of found)
+    for (const name of propertiesOf(type)) {
+      const nested = nestedClassOf(type, name);
+      if (nested !== undefined) found.add(nested);
+    }
+  return [...found];
+}

@@ -1,8 +1,9 @@
 import { membersOf, objectsIn } from '../../config/values/objects-in.js';
 import { defaultsOf, isInstanceOfClass, isOwnClass, isPlain } from './declared-types.js';
-import { typedClassOf } from './nested-classes.js';
+import { classesIn, defaultOf, typedClassOf } from './nested-classes.js';
 import { itemsOf } from './property-path.js';
-import { isSecretName, nestedClassWithSecret, secretsOf } from './secrets.js';
+import { allSecrets, type DeclaredSecret, secretsOf } from './secrets.js';
+import { hasMemberFor, suspectedSecrets } from './suspected-secrets.js';
 import { type Violation } from './violations.js';
 
 type Type = new () => object;
@@ -30,17 +31,43 @@ export function secretOwnersIn(type: Type, value: object): ReadonlyMap<object, R
 export function unredactedSecrets(type: Type, value: object): readonly Violation[] {
   if (!hasSecretName(value)) return [];
   const undeclared = undeclaredObjectsIn(type, value);
+  const defaults = plainDefaultsIn(type, value);
+  const suspected = suspectedSecrets(type);
+  const secretsIn = (object: object): readonly DeclaredSecret[] =>
+    suspected(object).filter(
+      (secret) =>
+        !defaults
+          .get(object)
+          ?.values()
+          .some((each) => hasMemberFor(each, secret)),
+    );
   return membersOf(value).flatMap(([name, member]) => {
     const objects = [...objectsIn(member).keys()].filter((each) => undeclared.has(each));
-    return [...new Set(objects.flatMap(Object.keys))].flatMap((key) => {
-      const nested = nestedClassWithSecret(key);
-      if (nested === undefined) return [];
-      return {
-        path: [{ owner: type.prototype as object, name }],
-        message: `${type.name}.${name} contains '${key}' in an object of an unknown class, so the @Secret() of ${nested}.${key} cannot redact it; declare the object's class with @Type, or mark the whole property with @Secret()`,
-      };
-    });
+    const found = new Map(objects.flatMap(secretsIn).map((secret) => [secret.name, secret]));
+    return [...found.values()].map((secret) => ({
+      path: [{ owner: type.prototype as object, name }],
+      message: `${type.name}.${name} contains '${secret.path}' in an object of an unknown class, so the @Secret() of ${secret.owner.constructor.name}.${secret.name} cannot redact it; declare the object's class with @Type, or mark the whole property with @Secret()`,
+    }));
   });
+}
+
+/** For each plain object in a value of a config class, the plain objects that the defaults have in its place. */
+function plainDefaultsIn(type: Type, value: object): ReadonlyMap<object, ReadonlySet<object>> {
+  const found = new Map<object, Set<object>>();
+  const visit = (member: unknown, initial: unknown): void => {
+    for (const [, sample] of itemsOf(initial)) for (const [, item] of itemsOf(member)) visit(item, sample);
+    if (!isPlain(member) || !isPlain(initial) || found.get(member)?.has(initial)) return;
+    found.getOrInsert(member, new Set()).add(initial);
+    for (const [name, inner] of membersOf(member)) visit(inner, Reflect.get(initial, name));
+  };
+  const known = classesIn([type]);
+  for (const [object, sample] of samplesIn(type, value)) {
+    const owner = sample.constructor as Type;
+    // A parser can return an object of any class, whose constructor must not be called.
+    if (known.includes(owner))
+      for (const [name, member] of membersOf(object)) visit(member, defaultOf(owner, name));
+  }
+  return found;
 }
 
 /** The plain objects in a value of a config class whose class is unknown, except those inside a secret. */
@@ -98,7 +125,8 @@ function typedSample(owner: object, name: string): object | undefined {
 }
 
 function hasSecretName(value: unknown): boolean {
-  return [...objectsIn(value).keys()].some((each) => Object.keys(each).some(isSecretName));
+  const secrets = allSecrets();
+  return [...objectsIn(value).keys()].some((each) => secrets.some((secret) => hasMemberFor(each, secret)));
 }
 
 function instanceOf(type: Type): object {

@@ -1,13 +1,24 @@
 // This import loads the metadata functions of Reflect.
 import '@nestjs/common';
+import { keysOf } from './property-options.js';
+
+type Type = new () => object;
+
+export interface DeclaredSecret {
+  /** The prototype of the class that declares it. */
+  readonly owner: object;
+  readonly name: string;
+  /** Its path in a stored object of that class. */
+  readonly path: string;
+}
+
 const secretsKey = Symbol.for('@conclave/client/nest/config-secrets');
 
-/** The prototypes of the classes that declare a secret of each name. */
-const declarers = new Map<string, Set<object>>();
-const configClasses = new WeakSet<object>();
+const secrets: Omit<DeclaredSecret, 'path'>[] = [];
+const configClasses = new Set<Type>();
 
 export function addSecret(prototype: object, property: string): void {
-  declarers.set(property, (declarers.get(property) ?? new Set<object>()).add(prototype));
+  secrets.push({ owner: prototype, name: property });
   Reflect.defineMetadata(secretsKey, new Set([...secretsOf(prototype), property]), prototype);
 }
 
@@ -16,19 +27,16 @@ export function secretsOf(prototype: object): ReadonlySet<string> {
   return (Reflect.getMetadata(secretsKey, prototype) as ReadonlySet<string> | undefined) ?? new Set();
 }
 
-/** The parents of a config class are not nested classes either. */
-export function addConfigClass(prototype: object | null): void {
-  if (prototype === null) return;
-  configClasses.add(prototype);
-  addConfigClass(Object.getPrototypeOf(prototype) as object | null);
+export function addConfigClass(type: object): void {
+  configClasses.add(type as Type);
 }
 
-/** True if any class has a secret of this name. */
-export function isSecretName(property: string): boolean {
-  return declarers.has(property);
+/** The classes of this process that have `@ConfigClass`. */
+export function allConfigClasses(): ReadonlySet<Type> {
+  return configClasses;
 }
 
-/** The name of a class that has a secret of this name and is no config class, so that it must be nested in one. */
-export function nestedClassWithSecret(property: string): string | undefined {
-  return [...(declarers.get(property) ?? [])].find((each) => !configClasses.has(each))?.constructor.name;
+/** Every `@Secret()` of this process. */
+export function allSecrets(): readonly DeclaredSecret[] {
+  return secrets.map(({ owner, name }) => ({ owner, name, path: keysOf(owner).get(name)?.path ?? name }));
 }
