@@ -70,7 +70,7 @@ async function preload(
   await variables.apply(await firstDocuments(own, variables.plan));
   await preloaded.saveCache();
   const { CONCLAVE_PRELOADED: _marks, ...values } = environment;
-  return { values, own, client };
+  return { values, own, client, preloaded };
 }
 
 async function publish(content: string): Promise<void> {
@@ -280,6 +280,27 @@ describe("an application's own client", () => {
 
     it('keeps every part from the next starts', async () => {
       expect([await run(releaseBoth), await run(), await run()]).toEqual([good, good, good]);
+    });
+
+    it('caches the part that a short-lived process has read, once that has exited with 0', async () => {
+      const runTask = async (isSuccessful: boolean): Promise<unknown> => {
+        const { values, own, preloaded } = await preload();
+        await own.close();
+        for (const [id, state] of isSuccessful ? preloaded.finish() : [])
+          await center.cache.save(
+            id,
+            typeof state === 'function' ? state((await center.cache.load(id))!) : state,
+          );
+        return values['PORT'];
+      };
+      const cached = async (): Promise<bigint> =>
+        (await center.cache.load(['config', 'dev', 'shop']))!.revision;
+      await run();
+      const before = await cached();
+      await releaseBoth();
+      expect([await runTask(false), await cached()]).toEqual(['81', before]);
+      expect(await runTask(true)).toBe('81');
+      expect(await cached()).toBeGreaterThan(before);
     });
 
     it('fails the start that first meets the release, and no later one', async () => {

@@ -27,7 +27,7 @@ export class AcceptedRows {
 
   update(cache: StateCache): void {
     const { all, asked } = this.reader;
-    if (all.some((tracked) => this.isPartial(tracked, cache))) return;
+    if (this.awaitsApplication(cache)) return;
     // No validator sees the releases that a pinned document replaces.
     const waiting = asked.filter(
       (one) => one.isRejected || one.isValidating || one.hasFailedStart || one.decided?.pinned !== undefined,
@@ -45,6 +45,11 @@ export class AcceptedRows {
       const kept = live?.isKept === true ? (this.rows.get(name) ?? cache.rowsOf(name)) : undefined;
       if (kept !== undefined) this.rows.set(name, lostRows(kept));
     }
+  }
+
+  /** True while the rows stay as they are, because the application has not accepted a joint release yet. */
+  awaitsApplication(cache: StateCache): boolean {
+    return this.reader.all.some((tracked) => this.isPartial(tracked, cache));
   }
 
   /**

@@ -3,6 +3,7 @@ import { abortable, pauseWithoutStalls } from '../../base/cancellation.js';
 import { ClosedError, ConfigInvalidError, UnavailableError } from '../../base/errors.js';
 import { type GivenAddresses } from '../../base/host.js';
 import { Stop } from '../../base/stop.js';
+import { type UnsavedState } from '../../cache/save-at-exit.js';
 import { type BatchCause } from '../../watch/revision-batch.js';
 import { type ConfigSettings, namespaceName, shownName } from '../model/config-options.js';
 import { DataKeys } from '../receiving/data-keys.js';
@@ -309,6 +310,17 @@ export class ConfigReader {
   /** Saves at once, for a process that may exit without closing its client. */
   async saveCache(): Promise<void> {
     await Promise.all([this.cache?.saveNow(), this.dataKeys.saved()]);
+  }
+
+  /** The cache states that record a successful exit, which also accepts the parts of a joint release that were read. */
+  finish(): readonly UnsavedState[] {
+    const { cache, accepted, lastRun } = this;
+    const hasFailed = this.asked.some(({ hasFailedStart }) => hasFailedStart);
+    if (cache === undefined || hasFailed || !accepted.awaitsApplication(cache))
+      return lastRun?.finish() ?? [];
+    this.hasStarted = true;
+    accepted.update(cache);
+    return [...cache.unsaved(), ...(lastRun?.finish() ?? [])];
   }
 
   async close(): Promise<void> {

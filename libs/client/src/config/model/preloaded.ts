@@ -1,7 +1,7 @@
 import { type VariableOptions } from '@conclave/config-model';
 import { type StartupDocument } from '../../base/shared-report.js';
 import { unsupportedVersionError } from '../../base/unsupported-version.js';
-import { type CachedState } from '../../cache/cache-store.js';
+import { type UnsavedState } from '../../cache/save-at-exit.js';
 import { type Lease } from '../../lease/lease.js';
 import { type Standby } from '../../lease/live-lease.js';
 import { type DocumentView } from './document-view.js';
@@ -15,7 +15,7 @@ export interface Reporter {
   /** Resolves when the accepted configuration is in the cache. */
   saveCache(): Promise<void>;
   /** The cache states that record a successful exit. */
-  finish(): readonly (readonly [id: readonly string[], state: CachedState])[];
+  finish(): readonly UnsavedState[];
 }
 
 /** The preload's client, which an application's client replaces. */

@@ -1,5 +1,5 @@
 import { type ProcessIdentity } from '../../base/process-identity.js';
-import { type CachedState } from '../../cache/cache-store.js';
+import { type UnsavedState } from '../../cache/save-at-exit.js';
 import { type StoredRows } from './release-choice.js';
 import { type CachedNamespace, newestOf, StateCache, type StateCacheDependencies } from './state-cache.js';
 import { CacheNote } from './cache-note.js';
@@ -19,9 +19,6 @@ interface Start extends Pick<ProcessIdentity, 'pid' | 'startedAt'> {
   readonly usesLastRun: boolean;
   readonly hasSucceeded?: true;
 }
-
-/** A state that the caller has to write, because the process is about to exit. */
-export type UnsavedState = readonly [id: readonly string[], state: CachedState];
 
 /**
  * A cache that also keeps the last release with which the application has run. A start without the store tries the
@@ -115,6 +112,7 @@ export class LastRunCache extends StateCache {
   /** The states that record a process which has finished its work before anything else confirmed its start. */
   finish(): readonly UnsavedState[] {
     const { start, ids } = this;
+    if (this.run.usesNewest()) this.inUse = this.own.collect();
     return [
       ...(this.hasUnconfirmed() ? [[ids.ran, this.stateOf(this.inUse)] as const] : []),
       ...(start === undefined || start.hasSucceeded

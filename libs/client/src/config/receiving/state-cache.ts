@@ -4,6 +4,7 @@ import { type GivenAddresses } from '../../base/host.js';
 import { type Clock, type Timer } from '../../base/runtime.js';
 import { type CacheOwner, endpointsAfter, isFromReplacedStore, whyForeign } from '../../cache/cache-owner.js';
 import { type CachedState, type CacheStore } from '../../cache/cache-store.js';
+import { type UnsavedState } from '../../cache/save-at-exit.js';
 import { type ConfigSettings } from '../model/config-options.js';
 import { messageOf } from '../model/error-message.js';
 import { lostRow } from './lost-rows.js';
@@ -185,6 +186,14 @@ export class StateCache {
     this.check?.cancel();
   }
 
+  /** The updates that a save would make, for a process that exits and cannot wait for one. */
+  unsaved(): readonly UnsavedState[] {
+    const { id, collect, shared } = this.context;
+    const update = (saved: CachedState): CachedState =>
+      saved.clusterId === this.clusterId ? this.merged(collect(), saved) : saved;
+    return [[id, update], ...(shared?.unsaved() ?? [])];
+  }
+
   protected stateOf(namespaces: Namespaces, earlier = this.loaded): CachedState {
     const entries = [...namespaces.values()].flatMap((rows) => [...rows.values()]);
     const revision = newestOf(entries);
@@ -204,17 +213,8 @@ export class StateCache {
     const { store, id, clock, collect } = this.context;
     const used = collect();
     const saved = await this.saved();
-    const others = this.withoutWithdrawn(saved ? this.sorted(saved.entries) : this.rows, used);
-    // This process may run a namespace from the loaded state, and its next start needs that again.
-    const fallbacks = [...this.rows].filter(([name]) => this.read.has(name));
     try {
-      await store.save(
-        id,
-        this.stateOf(
-          new Map([...fallbacks, ...withUnused(used, others, new Map([...fallbacks, ...used]))]),
-          saved,
-        ),
-      );
+      await store.save(id, this.merged(used, saved));
       this.written = new Map([...used].map(([name, rows]) => [name, newestOf(rows)]));
       this.hasFailed = false;
     } catch (error) {
@@ -223,6 +223,14 @@ export class StateCache {
     }
     this.check?.cancel();
     this.check = clock.setTimer(saveRetryMs(this.losses), () => void this.checkSaved());
+  }
+
+  private merged(used: Namespaces, saved: CachedState | undefined): CachedState {
+    const others = this.withoutWithdrawn(saved ? this.sorted(saved.entries) : this.rows, used);
+    // This process may run a namespace from the loaded state, and its next start needs that again.
+    const fallbacks = [...this.rows].filter(([name]) => this.read.has(name));
+    const all = new Map([...fallbacks, ...withUnused(used, others, new Map([...fallbacks, ...used]))]);
+    return this.stateOf(all, saved);
   }
 
   /** A config class that starts late can reject a release that this process has saved. The one from its start returns. */
