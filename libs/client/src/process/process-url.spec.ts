@@ -37,15 +37,21 @@ describe('the URL of a test', () => {
     expect(isUrlIgnored(factsOf({ ...runner, VITEST: 'true', CONCLAVE_URL: url }), url)).toBe(false);
   });
 
-  it('is ignored if the application has loaded it from .env', () => {
+  it.each([
+    ['.env', true],
+    ['.env.local', true],
+    ['.env.production.local', true],
+    ['.env.test', false],
+    ['.env.test.local', false],
+  ])('that the application has loaded from %s is ignored: %s', (file, expected) => {
     const [previous, folder] = [process.cwd(), mkdtempSync(join(tmpdir(), 'process-url-'))];
     onTestFinished(() => {
       process.chdir(previous);
       rmSync(folder, { recursive: true });
     });
-    writeFileSync(join(folder, '.env'), `CONCLAVE_URL="${url}"`);
+    writeFileSync(join(folder, file), `CONCLAVE_URL="${url}"`);
     process.chdir(folder);
-    expect(isUrlIgnored(factsOf({ VITEST: 'true', CONCLAVE_URL: url }), '')).toBe(true);
+    expect(isUrlIgnored(factsOf({ VITEST: 'true', CONCLAVE_URL: url }), '')).toBe(expected);
     expect(isUrlIgnored(factsOf({ CONCLAVE_URL: url }), '')).toBe(false);
   });
 });

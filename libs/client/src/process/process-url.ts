@@ -1,4 +1,5 @@
 import { type ConnectionUrl, parseConnectionUrl } from '@conclave/config-model';
+import { readdirSync } from 'node:fs';
 import { InvalidArgumentError } from '../base/errors.js';
 import { envFileValues, filesIn } from './application-files.js';
 import { type Environment, isHiddenUrl } from './marks.js';
@@ -24,7 +25,7 @@ export function whyNoUrl(environment: Readonly<Environment>): string {
     : 'CONCLAVE_URL is not set';
 }
 
-/** True for a test whose `CONCLAVE_URL` comes from its shell or from `.env`, and may lead to production. */
+/** True for a test whose `CONCLAVE_URL` comes from its shell or from a `.env` file, and may lead to production. */
 export function isUrlIgnored(facts: ProcessFacts, inherited = inheritedUrl): boolean {
   const url = facts.environment['CONCLAVE_URL']?.trim();
   const mode = modeOf(facts);
@@ -33,7 +34,21 @@ export function isUrlIgnored(facts: ProcessFacts, inherited = inheritedUrl): boo
   if (isHidden === true) return true;
   if (!isTestRunner(facts)) return mode === 'off' && mayBeDeployment(facts);
   if (isHidden === undefined && url === inherited) return true;
-  return url === envFileValues(filesIn('.'))['CONCLAVE_URL']?.trim();
+  return urlsInEnvFiles().includes(url);
+}
+
+/** The URLs in `.env` and `.env.*`, except in `.env.test*`, which is written for tests. */
+function urlsInEnvFiles(): readonly string[] {
+  return readdirSync('.')
+    .filter((name) => /^\.env($|\.(?!test))/.test(name))
+    .flatMap((name) => {
+      try {
+        return envFileValues(filesIn('.'), name)['CONCLAVE_URL']?.trim() ?? [];
+      } catch {
+        // The application cannot have loaded an unreadable file either.
+        return [];
+      }
+    });
 }
 
 /** @throws InvalidArgumentError if the process has a URL, and can be either a test or a deployment. */
