@@ -233,7 +233,7 @@ export class InstanceReporter {
     const reporter: Reporter = {
       startedAt: report.startedAt,
       saveCache: () => reader.saveCache(),
-      finish: () => reader.lastRun?.finish() ?? [],
+      finish: () => reader.finish(),
       pause: () => {
         presumedStart.cancel();
         report.pause();

@@ -16,6 +16,7 @@ import { type ConfigClassRef, definitionOf } from '../../config/model/config-cla
 import { FakeCenter } from '../../config/testing/fake-center.js';
 import { validateDecorated } from './class-validation.js';
 import { ConfigClass, ConfigKey, Secret } from './decorators.js';
+import { rulesOf } from './validation-rules.js';
 
 interface Outcome {
   readonly value?: object;
@@ -354,4 +355,47 @@ describe('a RegExp in a default', () => {
       value: { x: { allow: /^eu-/i, deny: [/test/], max: 2 } },
     });
   });
+});
+
+describe('the objects in a default list', () => {
+  const Rules = classWith(
+    Object,
+    [
+      { enabled: false, id: 1 },
+      { enabled: true, id: 'a', ports: [1] },
+    ],
+    [],
+  );
+
+  it('declare the types of the members on which they agree', () => {
+    expect(outcomeOf(Rules, { x: [{ enabled: 'off', id: '7', ports: ['80'], other: '1' }] })).toEqual({
+      value: { x: [{ enabled: false, id: '7', ports: [80], other: '1' }] },
+    });
+  });
+
+  it('reject a member that does not convert', () => {
+    expect(outcomeOf(Rules, { x: [{ enabled: 'maybe' }] })).toEqual({
+      violations: [expect.stringMatching(/^x\[0\]\.enabled: must be a boolean/)],
+    });
+  });
+});
+
+it('rejects a list for a property with @Type whose default is a single value', () => {
+  class Pool {
+    size = 1;
+  }
+  const outcomes = [
+    outcomeOf(classWith(undefined, 5, [Type(() => Number)]), { x: [1] }),
+    outcomeOf(classWith(undefined, new Pool(), [Type(() => Pool), ValidateNested()]), { x: [{ size: 5 }] }),
+  ];
+  expect(outcomes).toEqual([
+    { violations: [expect.stringContaining('must be a number')] },
+    { violations: [expect.stringContaining('must be an object of the class Pool')] },
+  ]);
+});
+
+it("keeps the default's type with an @IsOptional whose rule has no name, as in class-validator 0.14.1", () => {
+  const Settings = classWith(Object, true, [IsOptional()]);
+  for (const rule of rulesOf(Settings)) Reflect.set(rule, 'name', undefined);
+  expect(outcomeOf(Settings, { x: 'off' })).toEqual({ value: { x: false } });
 });

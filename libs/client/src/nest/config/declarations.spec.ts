@@ -116,6 +116,7 @@ describe('the rules of a nested class', () => {
   const toRenamed = Transform(({ value }) => plainToInstance(Renamed, value));
 
   it.each<[string, unknown, PropertyDecorator[], string]>([
+    ['a record without a default', undefined, [ValidateNested({ each: true }), Type(() => Tier)], 'as a Map'],
     ['a record', {}, [ValidateNested(), Type(() => Tier)], 'declare the property as a Map'],
     [
       'a transform that returns a plain object',

@@ -56,11 +56,12 @@ export function propertyType(owner: Type, name: string): ValueType | undefined {
   const isUnion = hasTransform || isConditional || ofWhole.some(isListing);
   const byDefault = typeOfDefault(defaultOf(owner, name), isUnion);
   const byCast = cast === Object || cast === undefined ? undefined : validatorType(cast, isUnion);
+  const mayBeList = byDefault === undefined || isUnion;
   const whole =
     typeOfAnnotation(owner, name) ??
     typeOfRules(ofWhole, byDefault, isConditional) ??
     (ofItems.length > 0 ? typeOfEach(byDefault, isConditional) : undefined) ??
-    (byCast === undefined || isCollectionType(byDefault?.type) ? byDefault : { ...byCast, mayBeList: true });
+    (byCast === undefined || isCollectionType(byDefault?.type) ? byDefault : { ...byCast, mayBeList });
   if (whole === undefined || !isCollectionType(whole.type)) return whole;
   const nested = nestedClassOf(owner, name);
   const items =
@@ -78,8 +79,20 @@ export function typeOfDefault(value: unknown, isUnion = false): ValueType | unde
   if (isUnion) return { type, source: 'union' };
   if (type === Object) return { type, source: 'default', members: value };
   const items = itemsOf(value).map(([, item]) => item);
-  const isUniform = items.every((item) => isScalar(item) && typeof item === typeof items[0]);
-  return { type, source: 'default', items: isUniform ? typeOfDefault(items[0]) : undefined };
+  return { type, source: 'default', items: typeOfDefault(commonSample(items)) };
+}
+
+/** A value with the type that all of these have. For plain objects, that applies to each member. */
+function commonSample(values: readonly unknown[]): unknown {
+  const [first] = values;
+  if (first === undefined) return undefined;
+  if (values.every(Array.isArray)) return values.flat();
+  if (!values.every(isPlain))
+    return values.every((each) => isScalar(each) && typeof each === typeof first) ? first : undefined;
+  const members = Map.groupBy(values.flatMap(Object.entries), ([name]: [string, unknown]) => name);
+  return Object.fromEntries(
+    [...members].map(([name, entries]) => [name, commonSample(entries.map(([, member]) => member))]),
+  );
 }
 
 function typeOfAnnotation(owner: Type, name: string): ValueType | undefined {

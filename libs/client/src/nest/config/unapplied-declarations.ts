@@ -4,7 +4,9 @@ import { isInstanceOfClass, isPlain } from './declared-types.js';
 import { defaultOf, hasValidateNested, nestedClassOf, propertiesOf } from './nested-classes.js';
 import { keysOf } from './property-options.js';
 import { instancesAt, itemsOf, memberAt, type PropertyPath } from './property-path.js';
+import { propertyType } from './property-type.js';
 import { transformerDecorators } from './transformer-decorators.js';
+import { rulesOf } from './validation-rules.js';
 import { type Violation } from './violations.js';
 
 type Type = new () => object;
@@ -38,9 +40,19 @@ function problemOf(type: Type, name: string, value: unknown, given: unknown): st
   if (lacksType(type, name)) return noTypeMessage;
   if (hasValidateNested(type, name) && [value, ...itemsOf(value).map(([, item]) => item)].some(isPlain))
     return 'has @ValidateNested(), but holds a plain object, which cannot be validated or redacted; add @Type(() => ItsClass)';
-  if (isPlain(defaultOf(type, name)) && isInstanceOfClass(value) && isRecordOf(value, given))
+  if (mayBeRecord(type, name) && isInstanceOfClass(value) && isRecordOf(value, given))
     return `is a record, but @Type takes it for one ${value.constructor.name}; declare the property as a Map`;
   return undefined;
+}
+
+/** Without a default, a rule for each item fits a record as well as a list. */
+function mayBeRecord(type: Type, name: string): boolean {
+  const initial = defaultOf(type, name) ?? undefined;
+  if (initial !== undefined) return isPlain(initial);
+  const rules = rulesOf(type, name);
+  const isList =
+    propertyType(type, name)?.source === 'annotation' || rules.some((rule) => rule.name === 'isArray');
+  return !isList && rules.some(({ each }) => each === true);
 }
 
 function isRecordOf(instance: object, given: unknown): boolean {

@@ -36,9 +36,11 @@ export function attempt(type: ConfigClassRef<object>, plain: ConfigTree, parsed:
   }
   const instance = Object.assign(converted.instance, parsed);
   const ofRules = ruleViolations(instance, () => secretTextsIn(type, instance));
-  // A rule has the more exact message.
+  const unapplied = unappliedDeclarations(instance, plain);
+  // A rule or a declaration has the more exact message.
   const mismatches = converted.mismatches.filter(
-    ({ path }) => !ofRules.some((other) => isSamePath(other.path, path.slice(0, other.path.length))),
+    ({ path }) =>
+      ![...ofRules, ...unapplied].some((other) => isSamePath(other.path, path.slice(0, other.path.length))),
   );
   // A boolean whose validators accept an empty string is off. As unset, it could get a default that is true.
   const switches = mismatches.filter(
@@ -49,7 +51,7 @@ export function attempt(type: ConfigClassRef<object>, plain: ConfigTree, parsed:
   const violations = [
     ...ofRules,
     ...mismatches.filter((mismatch) => !switches.includes(mismatch)),
-    ...unappliedDeclarations(instance, plain),
+    ...unapplied,
   ];
   return { plain, instance: violations.length === 0 ? instance : undefined, violations };
 }

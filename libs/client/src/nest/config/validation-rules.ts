@@ -20,6 +20,7 @@ export interface Constraint {
 }
 
 interface ClassValidator {
+  IsOptional(): PropertyDecorator;
   validateSync(value: object, options: object): PropertyError[];
   getMetadataStorage(): {
     getTargetValidationMetadatas(
@@ -48,5 +49,19 @@ export function isCondition({ type }: ValidationRule): boolean {
 }
 
 export function isValidateIf(rule: ValidationRule): boolean {
-  return isCondition(rule) && rule.name !== 'isOptional';
+  return (
+    isCondition(rule) && rule.name !== 'isOptional' && String(rule.constraints?.[0]) !== optionalCondition()
+  );
+}
+
+let conditionSource: string | undefined;
+
+/** The source of the condition of `@IsOptional`, whose rule has no name before class-validator 0.14.2. */
+function optionalCondition(): string {
+  if (conditionSource === undefined) {
+    class Probe {}
+    validator().IsOptional()(Probe.prototype, 'probe');
+    conditionSource = String(rulesOf(Probe)[0]?.constraints?.[0]);
+  }
+  return conditionSource;
 }
