@@ -135,7 +135,7 @@ function isFailedOrStuck({ deadline, observedMs }: VerdictRow, { state, cause }:
   return cause === 'handler' || cause === 'resource';
 }
 
-/** Instances that were already failing are ignored, unless all were, their work has failed anew, or the policy has a percentage. */
+/** Instances that were already failing are ignored, unless all were, their work fails only with the release, or the policy has a percentage. */
 function countedFindings(
   { policy }: VerdictRow,
   all: readonly Finding[],
