@@ -136,10 +136,8 @@ function createMemoryFolder() {
   return path;
 }
 
-/** The members of the `faults` tier and of full runs keep their data on the disk, and optimize code as in production. */
-const cheapMembers = isFull
-  ? {}
-  : { MEMBER_DATA_ROOT: createMemoryFolder(), MEMBER_PRELOAD: resolve('test/members/late-optimization.cjs') };
+/** The members of the `faults` tier and of full runs keep their data on the disk. */
+const cheapMembers = isFull ? {} : { MEMBER_DATA_ROOT: createMemoryFolder() };
 
 /** @type {NodeJS.ProcessEnv | undefined} */
 let packedEnvironment = process.env['CONCLAVE_PACKAGES'] === undefined ? undefined : {};

@@ -3,12 +3,10 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, it } from 'vitest';
 import { repositoryRoot } from '../members/member-process.js';
-import { lateOptimization } from './packages/command.js';
 
 it('the demo stops four bad changes', { timeout: 180_000 }, async () => {
   const program = join(repositoryRoot, 'apps/demo/dist/main.js');
-  const env = { ...process.env, ...lateOptimization };
-  const { stdout, stderr } = await promisify(execFile)(process.execPath, [program, '--bad-changes'], { env });
+  const { stdout, stderr } = await promisify(execFile)(process.execPath, [program, '--bad-changes']);
   const output = stdout + stderr;
   expect(output).toContain('must be an integer');
   expect(output).toContain('It reached 0 of 3 instances.');

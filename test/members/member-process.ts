@@ -76,12 +76,6 @@ export interface MemberProcessOptions {
 /** With `CONCLAVE_THROUGH=nginx` all tests reach the members through a real proxy: see scripts/test.mjs. */
 const isProxied = process.env['CONCLAVE_THROUGH'] === 'nginx';
 
-/** scripts/test.mjs names a module for members and their config centers. */
-const { MEMBER_PRELOAD: preload, NODE_OPTIONS: nodeOptions = '' } = process.env;
-export const preloading = preload
-  ? { NODE_OPTIONS: `${nodeOptions} --require ${JSON.stringify(preload)}` }
-  : {};
-
 /** Enough characters for the last lines of a log and a stack trace. */
 const reportedLogLength = 4_000;
 
@@ -274,7 +268,7 @@ export class MemberProcess {
     const child = spawn(command, args, {
       cwd: this.options.configFile === undefined ? undefined : dirname(this.options.configFile),
       stdio: ['ignore', 'pipe', 'pipe'],
-      env: { ...process.env, ...preloading, ...this.options.environment, ...this.environment },
+      env: { ...process.env, ...this.options.environment, ...this.environment },
     });
     this.child = child;
     const read = (chunk: Buffer): void => {

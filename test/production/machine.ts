@@ -102,7 +102,6 @@ export class Machine {
     const variables = [
       `PATH=${path}`,
       `HOME=${this.home}`,
-      `NODE_OPTIONS=--require ${this.tools}/preload.cjs`,
       'npm_config_offline=true',
       `npm_config_cache=/run/npm-${user}`,
     ];

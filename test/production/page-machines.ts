@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { cpSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import { shellLinesOf } from '../docs/markdown.js';
@@ -72,9 +72,6 @@ export class PageMachines {
     unpack(join(packs, tarball('client')), join(sandbox.root, 'node_modules/@conclave/client'));
     for (const [name, script] of Object.entries(tools))
       writeFileSync(join(sandbox.writable('tools'), name), `#!/bin/sh -e\n${script}\n`, { mode: 0o755 });
-    // The machines' users may be unable to read the checkout.
-    const preload = process.env['MEMBER_PRELOAD'];
-    writeFileSync(join(sandbox.root, 'tools/preload.cjs'), preload ? readFileSync(preload) : '');
     const names = ['workstation', ...members.map((name) => `${name}.example`)];
     const places = names.map((name, at) => ({ name, address: `10.64.0.${at + 1}` }));
     const hosts = ['127.0.0.1 localhost', ...places.map(({ address, name }) => `${address} ${name}`)].join(

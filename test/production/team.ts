@@ -52,7 +52,7 @@ export class Team {
   async release(env: string, ...namespaces: readonly string[]): Promise<void> {
     const documents = namespaces.map((namespace) => ({ app: this.app, namespace }));
     try {
-      await this.releaser.release({ env, documents });
+      await this.releaser.release({ env, documents, includeOthers: true });
     } catch (error) {
       if (!(error instanceof CenterError) || error.approval === undefined) throw error;
       const request = { env, id: error.approval };

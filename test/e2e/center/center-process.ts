@@ -1,5 +1,5 @@
 import { type ChildProcess, spawn } from 'node:child_process';
-import { freePorts, conclaveProgram, preloading } from '../../members/member-process.js';
+import { freePorts, conclaveProgram } from '../../members/member-process.js';
 
 /** Runs `conclave center` for an existing store. */
 export class CenterProcess {
@@ -18,7 +18,6 @@ export class CenterProcess {
     const words = ['center', '--endpoints', member, '--listen', `127.0.0.1:${port}`, ...flags];
     const child = spawn(process.execPath, [program, ...words], {
       stdio: ['ignore', 'pipe', 'inherit'],
-      env: { ...process.env, ...preloading },
     });
     await new Promise((ready, failed) => {
       child.stdout.once('data', ready);

@@ -23,15 +23,6 @@ export class LocalContainers {
   /** The image's working directory, in which the server package is installed. */
   readonly image = join(this.sandbox.root, imageFolder);
   private readonly addresses = new Map<string, string>();
-  private readonly nodeOptions: NodeJS.ProcessEnv = {};
-
-  constructor() {
-    if (!process.env['MEMBER_PRELOAD']) return;
-    // The sandbox's user may have no access to the checkout.
-    const preload = join(this.sandbox.root, 'member-preload.cjs');
-    cpSync(process.env['MEMBER_PRELOAD'], preload);
-    this.nodeOptions = { NODE_OPTIONS: `--require ${preload}` };
-  }
 
   async addHosts(hosts: readonly string[]): Promise<void> {
     const names = hosts.flatMap((host) => containerPorts.map((port) => `${host}:${port}`));
@@ -104,7 +95,7 @@ export class LocalContainers {
     return {
       command: container.command.map(local),
       cwd: this.image,
-      env: { ...this.nodeOptions, ...env, TMPDIR: this.sandbox.writable('tmp') },
+      env: { ...env, TMPDIR: this.sandbox.writable('tmp') },
     };
   }
 }

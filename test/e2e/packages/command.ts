@@ -1,11 +1,6 @@
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { expect, onTestFinished, vi } from 'vitest';
 
-/** The V8 settings of test members, for the processes that `MemberProcess` does not start. */
-export const lateOptimization: NodeJS.ProcessEnv = {
-  NODE_OPTIONS: process.env['MEMBER_PRELOAD'] && `--require ${JSON.stringify(process.env['MEMBER_PRELOAD'])}`,
-};
-
 /** A command in a process group of its own, so that its children do not outlive the test. */
 export class Command {
   /** The exit code, or the signal. */

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { linkFolder } from '../../members/locked-packages.js';
 import { repositoryRoot } from '../../members/member-process.js';
-import { Command, lateOptimization } from './command.js';
+import { Command } from './command.js';
 
 /** The Nest CLI writes to apps/server/dist, which other tests use, so it runs in a copy without that folder. */
 function copyCheckout(folder: string): void {
@@ -42,7 +42,6 @@ it(
     const cli = [process.execPath, '--max-semi-space-size=64', 'node_modules/@nestjs/cli/bin/nest.js'];
     const nest = new Command([...cli, 'start', '--', ...flags], folder, {
       ...process.env,
-      ...lateOptimization,
     });
     const listening = /http:\/\/127\.0\.0\.1:[1-9]\d*(?=\/console)/;
     await vi.waitUntil(() => listening.test(nest.output) || nest.hasEnded, { timeout: 480_000 });

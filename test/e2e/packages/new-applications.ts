@@ -83,6 +83,8 @@ export const applications: readonly Application[] = [
       ...nest(10, 4, 3),
       'reflect-metadata': '^0.1.13',
       typescript: '~5.1.3',
+      // Later versions need TypeScript 5.6.
+      '@types/node': '^20.19.0',
       jest: '^29.5.0',
       'ts-jest': '^29.1.0',
       '@types/jest': '^29.5.2',

@@ -6,7 +6,6 @@ import { expect, it, onTestFinished } from 'vitest';
 import { codeBlocks, textOf } from '../../docs/markdown.js';
 import { freePorts } from '../../members/member-process.js';
 import { RunningCommand } from '../server/running-command.js';
-import { lateOptimization } from './command.js';
 import { PackedPackages } from './packed-packages.js';
 
 /** The reader's terminals: runs commands in one folder, on free ports, and collects their output. */
@@ -34,7 +33,7 @@ class Terminals {
     const script = commands
       .replace('conclave server', `conclave server ${urls}`)
       .replaceAll('npx conclave', 'node_modules/@conclave/server/bin/conclave');
-    const env = { PATH: process.env['PATH'], XDG_CACHE_HOME: this.folder, ...lateOptimization };
+    const env = { PATH: process.env['PATH'], XDG_CACHE_HOME: this.folder };
     if (['npx conclave server', 'node service.mjs'].includes(commands)) {
       this.running.unshift(new RunningCommand('sh', ['-ec', `cd "$0"; exec ${script}`, this.folder], env));
       return;

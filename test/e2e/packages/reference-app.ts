@@ -10,7 +10,7 @@ import { freePorts, hasProgram } from '../../members/member-process.js';
 import { type LoginServer, loginsOf } from '../sdk/login-servers.js';
 import { postgresPrograms, PostgresServer } from '../sdk/postgres-server.js';
 import { AdoptedApp, AdoptionFixture, firstSecret, preload } from './adoption-fixture.js';
-import { type Command, lateOptimization } from './command.js';
+import { type Command } from './command.js';
 import { nativeCompiler } from './compilers.js';
 import { type PackedPackages } from './packed-packages.js';
 import { installReferenceApp } from './reference-installation.js';
@@ -103,7 +103,7 @@ export class ReferenceApp extends AdoptedApp {
 
   /** A busy machine must not look like an outage. */
   override start(words: readonly string[], variables: NodeJS.ProcessEnv = {}): Command {
-    return super.start(words, { CONCLAVE_START_TIMEOUT: '60s', ...lateOptimization, ...variables });
+    return super.start(words, { CONCLAVE_START_TIMEOUT: '60s', ...variables });
   }
 
   /** Runs shell commands as the application, which has `CONCLAVE_URL`. */

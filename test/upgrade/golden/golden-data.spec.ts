@@ -46,8 +46,9 @@ it.for(versions.slice(1))('opens the store and the config center of %s', async (
   const record = readCenterRecord(member.directory);
   const root = centerOf(member, 'root');
   await member.waitForCenter();
-  // Current responses may have additional fields.
-  expect(await readCenter(root, version)).toMatchObject(record.views);
+  // Current responses may have additional fields. A stored `false` is no opt-out, so the effective policy pauses rollouts.
+  const policy = isAtLeast(version, '0.4.0') && { rollbackOnFailure: true, pauseOnWorseRequests: true };
+  expect(await readCenter(root, version)).toMatchObject({ ...record.views, ...(policy && { policy }) });
 
   const [username, secret] = record.token.split(':');
   const auth = { username, password: secret };

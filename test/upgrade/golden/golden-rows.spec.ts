@@ -7,7 +7,7 @@ import { decodeVerdictRow, openVerdictRoot } from '../../../apps/center/src/flee
 import { servingRequests } from '../../e2e/center/served-requests.js';
 import { env, instanceOf, patience } from '../../e2e/cluster/shop-fixture.js';
 import { centerOf, password } from '../../e2e/cluster/upgrade-center.js';
-import { MemberProcess, preloading } from '../../members/member-process.js';
+import { MemberProcess } from '../../members/member-process.js';
 import { extract, isAtLeast, readCenterRecord, versionsSince } from './archive.js';
 import { type CenterRecord } from './center-content.js';
 import { drafts, unmergeableDraft } from './draft-content.js';
@@ -23,7 +23,7 @@ const auth = { username: 'root', password };
 function clockAt(time: number): NodeJS.ProcessEnv {
   const offset = time - Number(process.hrtime.bigint() / 1_000_000n);
   const script = `Date.now = () => ${offset} + Number(process.hrtime.bigint() / 1_000_000n)`;
-  const options = preloading.NODE_OPTIONS ?? process.env['NODE_OPTIONS'] ?? '';
+  const options = process.env['NODE_OPTIONS'] ?? '';
   return { NODE_OPTIONS: `${options} --import data:text/javascript,${encodeURIComponent(script)}` };
 }
 
@@ -188,7 +188,8 @@ describe.for(versionsSince('0.5.0'))(
       { name: drafts.partlyResolved, conflicts: ['second'] },
     ])('merges and releases the draft $name.namespace', async ({ name, conflicts }, { expect }) => {
       const { app, namespace } = name;
-      const release = (): Promise<unknown> => root.release({ env, documents: [{ app, namespace }] });
+      const release = (): Promise<unknown> =>
+        root.release({ env, documents: [{ app, namespace }], includeOthers: true });
       const { draft } = await root.namespace(name);
       expect(draft?.conflicts?.map(({ path }) => path)).toEqual(conflicts);
       await expect(release()).rejects.toThrow('second');

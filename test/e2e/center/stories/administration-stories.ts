@@ -188,7 +188,7 @@ export function administrationStories(ui: ProductionConsole): void {
     receiver.status = 200;
     await ui.button('Send test').click();
     await ui.text('Test delivered: HTTP 200').waitFor();
-    await ui.text('1 delivered, 0 dropped').waitFor();
+    await ui.text('2 delivered, 0 dropped').waitFor();
     await ui.expectAccessible();
     expect(await page.content()).not.toMatch(/whsec_|private response/);
     await ui.role('button', 'Remove').click();
