@@ -103,7 +103,7 @@ describe('the token of an app', () => {
     expect(await firstValueFrom(shop.config.document$('main'))).toMatchObject({ tree: { name: 'shop' } });
     const outcomes = {
       ownKey: shop.kv.put('shop/a', '1'),
-      ownLock: shop.locks.mutex('order').run(() => Promise.resolve()),
+      ownLock: shop.locks.mutex('order', { scope: 'global' }).run(() => Promise.resolve()),
       readOnly: shop.kv.get('rates'),
       writeOfReadOnly: shop.kv.put('rates', '1'),
       otherKey: shop.kv.get('other'),

@@ -97,7 +97,10 @@ describe.skipIf(!isInstalled('openssl'))('TLS', () => {
   });
 
   it('grpc-js over TLS', async () => {
-    const made = new Client(server.address, credentials.createSsl(Buffer.from(authority.certificate)));
+    // grpc-js would send the IP address as the server name, which Node.js rejects.
+    const made = new Client(server.address, credentials.createSsl(Buffer.from(authority.certificate)), {
+      'grpc.ssl_target_name_override': 'localhost',
+    });
     const same = (bytes: Buffer): Buffer => bytes;
     const answer = await new Promise<Buffer | undefined>((resolve, reject) => {
       made.makeUnaryRequest('/interop.T/Echo', same, same, Buffer.from('js'), (error, value) =>

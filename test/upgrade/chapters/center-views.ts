@@ -18,7 +18,19 @@ const liveFields = new Set(['since', 'remainingSeconds', 'file']);
 function storedPart(key: string, value: unknown): unknown {
   // Equally good search results are in the order in which a center indexed them.
   if (key === 'found') return (value as Found[]).toSorted((a, b) => placeOf(a).localeCompare(placeOf(b)));
+  if (key === 'issues') return withoutRepeats(value as StatusIssue[]);
   return liveFields.has(key) ? undefined : value;
+}
+
+/** A center of 0.6.0 lists a failed verdict in addition to the rejection or crash that has caused it. */
+function withoutRepeats(issues: readonly StatusIssue[]): readonly StatusIssue[] {
+  const releases = issues.filter((each) => each.kind === 'release');
+  const repeats = releases.filter(
+    (issue) =>
+      issue.cause === 'observed' &&
+      releases.some((each) => each !== issue && each.app === issue.app && each.namespace === issue.namespace),
+  );
+  return issues.filter((issue) => !repeats.some((each) => each === issue));
 }
 
 const placeOf = ({ env, app, namespace }: Found): string => [env, app, namespace].join('/');

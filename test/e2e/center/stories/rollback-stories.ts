@@ -55,12 +55,12 @@ export function rollbackStories(ui: ProductionConsole): void {
   });
 
   it('rolls back to an older release with other secrets only after a choice', async () => {
-    const { team, name, release } = await addBilling(ui.fixture, 'toll');
+    const { team, name, release } = await addBilling(ui.fixture, 'ferry');
     for (const version of [1, 2, 3]) {
       await team.editor.secrets.set(name, [{ path: 'password', value: `password ${version}` }]);
       await release({ version });
     }
-    await ui.openAs('toll-releaser', '/dev/toll/billing?view=history&release=%221%22');
+    await ui.openAs('ferry-releaser', '/dev/ferry/billing?view=history&release=%221%22');
     await ui.role('button', 'Roll back').first().click();
     await ui.dialog.getByText('has other secrets than the current release').waitFor();
     const confirm = ui.dialog.getByRole('button', { name: 'Roll back' });

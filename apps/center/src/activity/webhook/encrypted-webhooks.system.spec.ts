@@ -24,7 +24,12 @@ afterEach(async () => {
 
 const service = () => world.center.app.get(WebhookService);
 const create = (options: Partial<CreateWebhook>) =>
-  service().create(root, { name: 'chat', url: `${receiver.url}?key=hunter1`, ...options });
+  service().create(root, {
+    name: 'chat',
+    url: `${receiver.url}?key=hunter1`,
+    events: ['release.published'],
+    ...options,
+  });
 const now = () => Math.floor(world.conclave.clock.wall());
 const sendTest = (name = 'chat') => service().test(root, name);
 const delivery = () =>
@@ -118,7 +123,7 @@ it('cannot use credentials under another name, or after their key was deleted', 
 it('paces the webhooks of one bot together, also across a failover', async () => {
   respond('{"errcode":0}');
   for (const [name, bot] of Object.entries({ chat: 'a', twin: 'a', other: 'b' }))
-    await create({ name, kind: 'wecom', url: `${receiver.url}?${bot}` });
+    await create({ name, kind: 'wecom', url: `${receiver.url}?${bot}`, events: [] });
   const delivered = () =>
     expect.poll(
       async () => {
