@@ -1,5 +1,5 @@
 // Reads every GET route that a center describes, so that an upgrade test cannot omit a kind of row.
-import { type SearchResult } from '@conclave/center-api';
+import { type SearchResult, type StatusIssue } from '@conclave/center-api';
 import { type OpenAPIObject, type ParameterObject } from '@nestjs/swagger';
 import { Contract } from '../../isolation/contract.js';
 
