@@ -50,9 +50,15 @@ export class Team {
 
   /** Releases the drafts of these namespaces together. In a protected environment, the approver approves. */
   async release(env: string, ...namespaces: readonly string[]): Promise<void> {
-    const documents = namespaces.map((namespace) => ({ app: this.app, namespace }));
+    // A releaser confirms the drafts of other authors by their revisions.
+    const documents = await Promise.all(
+      namespaces.map(async (namespace) => {
+        const { draft } = await this.releaser.namespace({ env, app: this.app, namespace });
+        return { app: this.app, namespace, seenDraft: draft?.revision };
+      }),
+    );
     try {
-      await this.releaser.release({ env, documents, includeOthers: true });
+      await this.releaser.release({ env, documents });
     } catch (error) {
       if (!(error instanceof CenterError) || error.approval === undefined) throw error;
       const request = { env, id: error.approval };

@@ -75,7 +75,10 @@ async function footprint({ kv }: ConclaveClient) {
 
 beforeAll(async () => {
   await fixture.publish({ env: 'dev', app: 'shop', namespace: 'main' }, 'size=1');
-  // The center has watches of its own.
+  // The center has watches of its own, and an open verdict would start it again.
+  await vi.waitFor(async () =>
+    expect(await fixture.run('get /conclave/open-verdicts/ --prefix --keys-only')).toBe(''),
+  );
   await (fixture.member as InProcessMember).center?.discard();
   await fixture.enableAuthentication({ guest: [] });
 });

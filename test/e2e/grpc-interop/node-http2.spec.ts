@@ -126,7 +126,7 @@ describe('our channel as client of node:http2', () => {
 
   beforeAll(async () => {
     server = createServer({ settings: { initialWindowSize: 1_000, maxConcurrentStreams: 2 } });
-    server.on('stream', answer);
+    server.on('stream', (stream: ServerHttp2Stream) => answer(stream));
     server.listen(0, '127.0.0.1');
     await once(server, 'listening');
     channel = new GrpcChannel({
