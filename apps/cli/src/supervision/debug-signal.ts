@@ -1,3 +1,5 @@
+import { setImmediate } from 'node:timers/promises';
+
 /** Node.js handles the signal in another thread, which can open the debugger after the first check. */
 const secondCheckMs = 1_000;
 
@@ -11,9 +13,14 @@ export async function disableDebugSignal(): Promise<void> {
   if (!process.features.inspector || /--inspect(?:[-_](?:brk|wait))?(?![\w-])/.test(options)) return;
   // A signal that arrived while Node.js was starting has already opened the debugger.
   const inspector = await import('node:inspector');
-  const close = (): void => {
-    if (inspector.url() !== undefined) inspector.close();
+  const close = async (): Promise<void> => {
+    while (inspector.url() !== undefined) {
+      inspector.close();
+      // The same signal can open it again when the event loop next polls, which precedes the second immediate.
+      await setImmediate();
+      await setImmediate();
+    }
   };
-  close();
-  setTimeout(close, secondCheckMs).unref();
+  await close();
+  setTimeout(() => void close(), secondCheckMs).unref();
 }

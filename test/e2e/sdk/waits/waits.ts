@@ -301,6 +301,8 @@ export const others: Readonly<Record<string, string>> = {
     'waits for the disk',
   ),
   ...all('CacheStore', ['load', 'pinned', 'save'], 'waits for the disk'),
+  ...all('CacheNote', ['load', 'save'], 'waits for the disk'),
+  'ConfigInternals.checkOverrideFile': 'waits for the disk',
   livePgPool: 'waits for Configs.ref, and then for the database',
   liveMysqlPool: 'waits for Configs.ref, and then for the database',
   ...all('FencingGate', ['adopt', 'run'], database),
