@@ -25,8 +25,8 @@ describe.runIf(hasProgram('actionlint'))('actionlint', () => {
   });
 
   it('rejects a misspelled matrix key', async () => {
-    const input = workflow.replace('matrix.node', 'matrix.nodes');
+    const input = workflow.replace('matrix.tools', 'matrix.tool');
     const { code, stdout } = await runCommand('actionlint', ['-'], { input });
-    expect([code, stdout.toString()]).toEqual([1, expect.stringContaining('"nodes" is not defined')]);
+    expect([code, stdout.toString()]).toEqual([1, expect.stringContaining('"tool" is not defined')]);
   });
 });

@@ -9,7 +9,7 @@ const fixture = useFixture();
 it('prints a client and its objects briefly and without the password, also as JSON', async () => {
   await fixture.publish({ env: 'dev', app: 'shop', namespace: 'main' }, 'size=1');
   await fixture.enableAuthentication();
-  const client = fixture.instance({ app: 'shop', env: 'dev' }, { auth: rootAuth });
+  const client = fixture.instance({ app: 'shop', env: 'dev' }, { auth: rootAuth, scope: 'global' });
   const { kv, watch, leases, locks, elections, services, topics, schedules, config, store } = client;
   const ref = await config.ref(
     configClass({ name: 'Settings', namespace: 'main', validate: (value) => ({ value }) }),
