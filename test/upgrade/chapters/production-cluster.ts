@@ -183,9 +183,9 @@ export function productionCluster(commit: string): void {
             [current, released].map((member) => readView(getAt(member), path)),
           );
           // The release returns the stored policy, and the current build the effective one.
-          const isPolicy = path.startsWith('/api/v1/envs/prod/policy');
-          const effective = { body: { rollbackOnFailure: true, pauseOnWorseRequests: true } };
-          expect(actual, path).toMatchObject(isPolicy ? effective : expected);
+          const env = /^\/api\/v1\/envs\/([^/]+)\/policy/.exec(path)?.[1];
+          const effective = { body: { rollbackOnFailure: env === 'prod', pauseOnWorseRequests: true } };
+          expect(actual, path).toMatchObject(env === undefined ? expected : effective);
         }, patience);
     }
 
