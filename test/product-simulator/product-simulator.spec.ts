@@ -144,7 +144,7 @@ it.each([3])('no instance uses a password that seed %i has revoked', async (seed
 describe('planted bugs', () => {
   it('has one for each invariant', () => {
     const covered = new Set(plantedBugs.map(({ signature }) => signature.split('/')[0]));
-    expect([...covered]).toEqual(Object.keys({ ...invariants, ...verdictInvariants }));
+    expect(covered).toEqual(new Set(Object.keys({ ...invariants, ...verdictInvariants })));
   });
 
   it.each(plantedBugs)('finds $name as $signature', async (plant) => {

@@ -22,15 +22,18 @@ function storedPart(key: string, value: unknown): unknown {
   return liveFields.has(key) ? undefined : value;
 }
 
-/** A center of 0.6.0 lists a failed verdict in addition to the rejection or crash that has caused it. */
+/** A center of 0.6.0 lists a failed verdict in addition to the rejection, crash or health check that has caused it. */
 function withoutRepeats(issues: readonly StatusIssue[]): readonly StatusIssue[] {
-  const releases = issues.filter((each) => each.kind === 'release');
-  const repeats = releases.filter(
-    (issue) =>
-      issue.cause === 'observed' &&
-      releases.some((each) => each !== issue && each.app === issue.app && each.namespace === issue.namespace),
-  );
-  return issues.filter((issue) => !repeats.some((each) => each === issue));
+  return issues.filter((issue) => {
+    if (issue.kind !== 'release' || issue.cause !== 'observed') return true;
+    const others = issues.filter((each) => each !== issue && each.app === issue.app);
+    return !others.flatMap(releasesOf).some(({ namespace }) => namespace === issue.namespace);
+  });
+}
+
+function releasesOf(issue: StatusIssue): readonly { readonly namespace: string }[] {
+  if (issue.kind === 'instances') return issue.failedReleases ?? [];
+  return issue.kind === 'release' ? [issue] : [];
 }
 
 const placeOf = ({ env, app, namespace }: Found): string => [env, app, namespace].join('/');
