@@ -4,7 +4,7 @@ import { decodeEnv, encodeSegment, envKey } from '@conclave/config-model';
 
 export const policyRoot = '/conclave/policies/';
 
-/** Version 0.6.0 writes `false` for a setting that nobody has chosen, so an opt-out has its own field. */
+/** Version 0.6.0 writes `false` for a setting that no user has chosen, so an opt-out has its own field. */
 interface PolicyRow extends Partial<EnvPolicy> {
   readonly rollbackOptOut?: true | undefined;
   readonly pauseOptOut?: true | undefined;
