@@ -1,4 +1,4 @@
-import { type Actor, type NamespaceRef } from '@conclave/config-model';
+import { type Actor, type NamespaceRef, type SettingChange } from '@conclave/config-model';
 import { type ChangedSetting, type ChangedValue, type Int64 } from './namespace.js';
 
 /** A namespace that was released or rolled back. */
@@ -12,6 +12,13 @@ export interface ActivityRelease {
   readonly changeCount: number;
   /** Changes of the format and the extended namespaces; absent when there are none. */
   readonly settings?: readonly ChangedSetting[];
+}
+
+/** A changed path that matches the filter `changed`. */
+export interface MatchedPath extends NamespaceRef {
+  readonly path: string;
+  /** The user who last edited it. Absent once the release is no longer retained. */
+  readonly editedBy?: string;
 }
 
 /** One entry of the audit log: an action, its author and its effect. */
@@ -33,6 +40,14 @@ export interface ActivityEntry {
   readonly releases?: readonly ActivityRelease[];
   /** The released namespaces, including those whose releases are no longer kept. */
   readonly namespaces?: readonly NamespaceRef[];
+  /** The users who edited the released changes, in the namespaces that you can view. */
+  readonly editors?: readonly string[];
+  /** The user who approved the release or rollout. */
+  readonly approvedBy?: string;
+  /** The changed settings. They never include a configuration value or a credential. */
+  readonly settings?: readonly SettingChange[];
+  /** With the filter `changed`: the first five matching paths of each namespace. */
+  readonly matches?: readonly MatchedPath[];
   /** For a trial: the instance of `app`, and the tried drafts as `app/namespace`. */
   readonly instance?: string;
   readonly drafts?: readonly string[];

@@ -106,10 +106,38 @@ export const auditActions = [
 
 export type AuditAction = (typeof auditActions)[number];
 
+/** The settings whose changes the audit log records. Entries of a later version can have others. */
+export const auditedSettings = [
+  'production',
+  'enforcePreflight',
+  'rollbackOnFailure',
+  'pauseOnWorseRequests',
+  'isProtected',
+  'allowsEmergency',
+  'order',
+  'public',
+  'description',
+  'issuer',
+  'clientId',
+  'clientSecret',
+  'label',
+  'contact',
+  'scopes',
+  'groupsClaim',
+  'allowedDomains',
+  'allowedGroups',
+  'envs',
+  'apps',
+  'events',
+] as const;
+
+export type AuditedSetting = (typeof auditedSettings)[number];
+
 /** Filters for the audit log. An entry must match all given fields. */
 export interface AuditQuery {
+  /** The deletion, restore and purge of any environment match too. */
   readonly env?: string;
-  /** A substring of the author's name. This filter and `changed` are case-insensitive. */
+  /** A substring of the name of the author, an editor or the approver. This filter and `changed` are case-insensitive. */
   readonly by?: string;
   readonly app?: string;
   readonly namespace?: string;

@@ -171,7 +171,13 @@ export { likelySecrets } from './pasted/likely-secrets.js';
 export { kindOfPasted, type PastedKind, pastedKinds, readPasted } from './pasted/pasted-values.js';
 export { readValue } from './read-value.js';
 export { type Actor, type ChangeNote, type ChangeNotes, namesOfActor } from './rows/actor.js';
-export { type AuditRow, decodeAudit, encodeAudit } from './rows/audit-row.js';
+export {
+  type AuditRow,
+  decodeAudit,
+  encodeAudit,
+  type SettingChange,
+  type SettingValue,
+} from './rows/audit-row.js';
 export {
   type AppRow,
   decodeApp,

@@ -1,3 +1,4 @@
+import { type ActivityEntry } from '@conclave/center-api';
 import * as currentSdk from '@conclave/client';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { billing, connect, documents, env, instanceOf, patience } from '../../e2e/cluster/shop-fixture.js';
@@ -31,6 +32,24 @@ async function open(version: Version): Promise<MemberProcess> {
   return member;
 }
 
+/** The center skips a row that it cannot read, so the count shows that it reads all. */
+async function expectAuditLog(member: MemberProcess, token: string): Promise<void> {
+  const root = centerOf(member, 'root');
+  const range = { key: btoa('/conclave/audit/'), range_end: btoa('/conclave/audit0'), count_only: true };
+  const stored = Number((await post(member, 'kv/range', range, token))['count']);
+  await expect.poll(async () => (await root.audit()).isIndexing, patience).toBe(false);
+  const entries: ActivityEntry[] = [];
+  for (let hasMore = true; hasMore;) {
+    const page = await root.audit({ limit: 100, before: entries.at(-1)?.id });
+    entries.push(...page.entries);
+    ({ hasMore } = page);
+  }
+  // Background jobs can add entries meanwhile.
+  expect(entries.length).toBeGreaterThanOrEqual(stored);
+  const [latest] = (await root.audit({ env, app: billing.app, changed: 'retry.max' })).entries;
+  expect(latest.matches).toMatchObject([{ path: 'retry.max' }]);
+}
+
 it('opens the store of 0.1.0-first', async () => {
   const member = await open('0.1.0-first');
   expect(await readStore(member)).toEqual(await readStore(reference));
@@ -49,6 +68,8 @@ it.for(versions.slice(1))('opens the store and the config center of %s', async (
   // Current responses may have additional fields. A stored `false` is no opt-out, so the effective policy pauses rollouts.
   const policy = isAtLeast(version, '0.4.0') && { rollbackOnFailure: true, pauseOnWorseRequests: true };
   expect(await readCenter(root, version)).toMatchObject({ ...record.views, ...(policy && { policy }) });
+
+  await expectAuditLog(member, String(token));
 
   const [username, secret] = record.token.split(':');
   const auth = { username, password: secret };

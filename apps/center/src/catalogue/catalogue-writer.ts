@@ -34,13 +34,17 @@ import {
 import { Injectable } from '@nestjs/common';
 import { audited } from '../platform/audit-log/audit-entry.js';
 import { type AuditEvent } from '../platform/audit-log/audit-events.js';
+import { changedSettings, type Settings } from '../platform/audit-log/changed-settings.js';
 import { checkNotDeleted, deletedError, notDeleted, objectText } from '../platform/namespace/deleted.js';
 import { CenterClock, StoreClient } from '../platform/runtime/runtime.js';
 import { StoreWriter, type Write } from '../platform/store/store-writer.js';
 import { Tombstones } from '../platform/store/tombstones.js';
 import { Catalogue, declaredSummary, described } from './catalogue.js';
+import { envPolicyOf, readStoredPolicy } from './env-policy-row.js';
 
 type CatalogueRow = AppRow | EnvRow | NamespaceRow;
+
+const decoders = { env: decodeEnv, app: decodeApp, namespace: decodeNamespace };
 
 /** Creates and changes the rows that declare environments, apps and namespaces. A change declares an undeclared one. */
 @Injectable()
@@ -177,7 +181,9 @@ export class CatalogueWriter {
       clonedFrom === undefined
         ? created
         : { action: `${object.kind}-cloned`, ...objectPlace(object), detail: clonedFrom };
-    if (await this.write(object, 0n, { ...row, clonedFrom }, [audited(row.createdBy, event)])) return;
+    const settings = changedSettings(undefined, { ...row, order: undefined });
+    const audit = audited(row.createdBy, { ...event, settings });
+    if (await this.write(object, 0n, { ...row, clonedFrom }, [audit])) return;
     const tombstone = await this.client.kv.get(tombstoneKey(object));
     if (tombstone !== null) throw deletedError(object, decodeTombstone(tombstone.text), 'already-exists');
     await checkNotDeleted(this.client, [object]);
@@ -193,11 +199,30 @@ export class CatalogueWriter {
   ): Promise<Row> {
     const stored = await this.client.kv.get(objectKey(object));
     const row = await next(stored?.text, stored?.modRevision ?? 0n);
-    const audit = event === undefined ? [] : [audited(by, event)];
+    const audit =
+      event === undefined
+        ? []
+        : [audited(by, { ...event, settings: await this.changesOf(object, stored?.text, row) })];
     if (await this.write(object, stored?.modRevision ?? 0n, row, audit)) return row;
     await checkNotDeleted(this.client, [object]);
     const message = `another user changed ${objectText(object)} at the same time; your change was not saved; reload and retry`;
     throw new CenterError({ code: 'conflict', message });
+  }
+
+  /** The mark as production also turns an environment's automatic rollback on or off. */
+  private async changesOf(
+    object: CatalogueObject,
+    stored: string | undefined,
+    after: Settings,
+  ): Promise<AuditEvent['settings']> {
+    const before: Settings | undefined = stored === undefined ? undefined : decoders[object.kind](stored);
+    if (object.kind !== 'env') return changedSettings(before, after);
+    const policy = await readStoredPolicy(this.client, object.env);
+    const withPolicy = (row: Settings | undefined): Settings => ({
+      ...row,
+      ...envPolicyOf({ ...policy, isProduction: row?.production === true }),
+    });
+    return changedSettings(withPolicy(before), withPolicy(after));
   }
 
   /** Writes a row if its revision is still `seen`, which is 0n for a new one, and the object is not deleted. */

@@ -1,5 +1,6 @@
 import { type ActivityEntry } from '@conclave/center-api';
 import { type ReactNode } from 'react';
+import { EntryDetails } from '../audit/entry-details.js';
 import { Author } from '../parts/author.js';
 import { When, Who } from '../parts/when.js';
 import { useTexts } from '../texts/texts.js';
@@ -24,7 +25,8 @@ export function ActivityLine({
   readonly children?: ReactNode;
 }) {
   const { say, language } = useTexts();
-  const { releases = [], by, at, comment, action, restoredTo } = entry;
+  const { releases = [], by, at, comment, action, restoredTo, editors = [], approvedBy } = entry;
+  const hasOtherEditors = editors.some((name) => name !== by.name);
   // The comment of a restore repeats its note in English.
   const isRestore = action === 'restored';
   return (
@@ -44,8 +46,11 @@ export function ActivityLine({
             />
           ))
         )}
+        <EntryDetails entry={entry} />
         <div className="small dim cut">
           <Author by={by} /> · <When at={at} />
+          {hasOtherEditors && ` · ${say('approvalEditedBy', { name: editors.join(say('comma')) })}`}
+          {approvedBy !== undefined && ` · ${say('approvalApprovedBy', { name: approvedBy })}`}
           {restoredTo !== undefined && ` · ${say('restoredTo', { time: clock(restoredTo, language) })}`}
           {comment !== '' && !isRestore && ` · ${comment}`}
         </div>

@@ -21,7 +21,7 @@ export function ReleaseLine({
   const wanted = changed.toLowerCase();
   const matches = changes.filter(({ path }) => path.toLowerCase().includes(wanted));
   // A secret that became cleartext must not disappear behind "and 3 more".
-  const shown = matches.find(({ secretChange }) => secretChange === 'decrypted') ?? matches[0] ?? changes[0];
+  const shown = matches.find(({ secretChange }) => secretChange === 'decrypted') ?? matches[0];
   return (
     <div className="cut">
       <Link
@@ -41,7 +41,7 @@ export function ReleaseLine({
             <span className="mono">{shown.path}</span> <Change change={shown} />
           </>
         )}
-        {changeCount > 1 && say('comma') + say('andMore', { count: changeCount - 1 })}
+        {shown !== undefined && changeCount > 1 && say('comma') + say('andMore', { count: changeCount - 1 })}
         {settings.map(({ setting, before, after }, at) => (
           <span key={setting}>
             {(shown !== undefined || at > 0) && say('comma')}

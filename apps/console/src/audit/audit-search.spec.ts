@@ -29,7 +29,3 @@ it('means the same minute in every time zone', () => {
 it('accepts every audited action', () => {
   expect(auditActions.map((action) => auditSearch({ action }).action)).toEqual(auditActions);
 });
-
-it('finds the purge of an environment from any other', () => {
-  expect(auditQuery('prod', { action: 'env-purged' })).toEqual({ action: 'env-purged' });
-});

@@ -43,21 +43,9 @@ export function minuteOf(at: number): string {
   return `${new Date(at).toISOString().slice(0, 16)}Z`;
 }
 
-/** Actions that affect all environments, or a deleted one, which has no audit page. */
-const everywhere: readonly (AuditAction | undefined)[] = [
-  'namespace-deleted',
-  'app-deleted',
-  'env-deleted',
-  'env-purge-suspended',
-  'env-purged',
-  'app-created',
-  'namespace-created',
-  'namespace-changed',
-];
-
 export function auditQuery(env: string, { since, until, ...rest }: AuditSearch): AuditQuery {
   return {
-    ...(everywhere.includes(rest.action) ? {} : { env }),
+    env,
     ...rest,
     ...(since === undefined ? {} : { since: Date.parse(since) }),
     ...(until === undefined ? {} : { until: Date.parse(until) }),

@@ -25,6 +25,7 @@ import { CenterIndex } from '../index/center-index.js';
 import { NewestAudit } from '../index/newest-audit.js';
 import { StoreClient } from '../../platform/runtime/runtime.js';
 import { type Deletions, Tombstones } from '../../platform/store/tombstones.js';
+import { matchedPaths } from './matched-paths.js';
 
 const pageDefault = 20;
 const pageMax = 100;
@@ -119,9 +120,17 @@ export class ActivityService {
     return found.slice(0, wanted);
   }
 
-  /** Reads entries by their keys, in this order. Entries that are no longer kept are left out. */
-  async read(principal: Principal, keys: readonly string[]): Promise<readonly ActivityEntry[]> {
-    return this.shown(principal, await this.stored(principal, keys));
+  /**
+   * Reads entries by their keys, in this order. Entries that are no longer kept are left out.
+   *
+   * @param changed a part of a path, for the `matches` of each entry.
+   */
+  async read(
+    principal: Principal,
+    keys: readonly string[],
+    changed?: string,
+  ): Promise<readonly ActivityEntry[]> {
+    return this.shown(principal, await this.stored(principal, keys), changed);
   }
 
   /** Undefined while the index is unavailable or lacks the newest entry. */
@@ -156,15 +165,26 @@ export class ActivityService {
   private async shown(
     principal: Principal,
     entries: readonly StoredEntry[],
+    changed?: string,
   ): Promise<readonly ActivityEntry[]> {
     const deletions = await this.tombstones.read();
     const scoped = entries.map((entry) => scopedEntry(principal, entry, deletions));
     const previews = await this.previews(scoped.flatMap(({ kept }) => kept));
-    return scoped.map(({ entry, kept }) =>
-      entry.namespaces === undefined
-        ? entry
-        : { ...entry, releases: kept.flatMap((each) => previews.get(each) ?? []) },
-    );
+    const shown: ActivityEntry[] = [];
+    for (const [at, { entry, kept }] of scoped.entries()) {
+      const { namespaces } = entry;
+      const released = namespaces && { releases: kept.flatMap((each) => previews.get(each) ?? []) };
+      const searched = namespaces &&
+        changed !== undefined && {
+          matches: await matchedPaths(
+            this.digests,
+            { paths: entries[at]!.row.paths, namespaces, kept },
+            changed,
+          ),
+        };
+      shown.push({ ...entry, ...released, ...searched });
+    }
+    return shown;
   }
 
   /** Leaves out the releases that are no longer kept. Each namespace's secret flags are read once per request. */
@@ -204,16 +224,18 @@ function scopedEntry(
   { id, row }: StoredEntry,
   deletions: Deletions,
 ): { readonly entry: ActivityEntry; readonly kept: readonly ReleaseId[] } {
-  const { releases, drafts, paths: _, comment = '', ...fields } = row;
+  const { releases, drafts, editors, paths: _, comment = '', ...fields } = row;
   const { env = '' } = row;
   const canView = (name: string): boolean =>
     couldView(principal, { env, ...parseRef(name) }, row.at, deletions);
   const visible = [...(releases ?? [])].filter(([name]) => canView(name));
+  const edited = [...new Set(visible.flatMap(([name]) => editors?.[name] ?? []))];
   const entry = {
     id,
     comment,
     ...fields,
     ...scopedDetail(principal, row),
+    ...(edited.length === 0 ? {} : { editors: edited }),
     ...(drafts === undefined ? {} : { drafts: drafts.filter(canView) }),
     ...(releases === undefined ? {} : { namespaces: visible.map(([name]) => parseRef(name)) }),
   };

@@ -7,7 +7,7 @@ export class AuditQueryDto implements AuditQuery {
   @OptionalText('An environment.')
   readonly env?: string;
 
-  @OptionalText("A part of the author's name.")
+  @OptionalText('A part of the name of the author, an editor or the approver.')
   readonly by?: string;
 
   @OptionalText('An app.')

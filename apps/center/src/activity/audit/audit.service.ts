@@ -1,6 +1,7 @@
 import { type AuditPage, type AuditQuery } from '@conclave/center-api';
 import { Injectable } from '@nestjs/common';
 import { type Principal } from '../../platform/access/principal.js';
+import { envRemovalActions } from '../../platform/audit-log/audit-readers.js';
 import { ActivityService } from './activity.service.js';
 import { CenterIndex } from '../index/center-index.js';
 import { NewestAudit } from '../index/newest-audit.js';
@@ -23,8 +24,9 @@ export class AuditService {
     principal.checkAnyRole();
     const queries = await this.index.queries();
     const isIndexing = !(await this.index.has(await this.newest.revision()));
-    const keys = await queries.auditKeys(principal, await this.tombstones.read(), asked, limit + 1);
-    const entries = await this.activity.read(principal, keys.slice(0, limit));
+    const query = { ...asked, inEveryEnv: envRemovalActions };
+    const keys = await queries.auditKeys(principal, await this.tombstones.read(), query, limit + 1);
+    const entries = await this.activity.read(principal, keys.slice(0, limit), asked.changed);
     return { entries, hasMore: keys.length > limit, isIndexing };
   }
 }

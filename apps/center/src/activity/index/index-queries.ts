@@ -91,10 +91,14 @@ export class IndexQueries {
   async auditKeys(
     principal: Principal,
     deletions: Deletions,
-    asked: Omit<AuditQuery, 'limit'> & { readonly actions?: readonly string[] },
+    asked: Omit<AuditQuery, 'limit'> & {
+      readonly actions?: readonly string[];
+      /** The actions that match `env` in any environment. */
+      readonly inEveryEnv?: readonly string[];
+    },
     limit: number,
   ): Promise<readonly string[]> {
-    const { by, changed, since, until, before, env, actions, ...exact } = asked;
+    const { by, changed, since, until, before, env, actions, inEveryEnv, ...exact } = asked;
     const query = this.database
       .getRepository(IndexedAudit)
       .createQueryBuilder('a')
@@ -107,7 +111,9 @@ export class IndexQueries {
       if (value !== undefined) query.andWhere(`a.${column} = :${column}`, { [column]: storable(value) });
     }
     // Entries about apps, users and restores concern every environment.
-    if (env !== undefined) query.andWhere("a.env IN (:env, '')", { env: storable(env) });
+    const elsewhere = inEveryEnv === undefined ? '' : ' OR a.action IN (:...inEveryEnv)';
+    if (env !== undefined)
+      query.andWhere(`(a.env IN (:env, '')${elsewhere})`, { env: storable(env), inEveryEnv });
     if (actions !== undefined) query.andWhere('a.action IN (:...actions)', { actions });
     if (by !== undefined) query.andWhere(`a.actor LIKE :by ESCAPE '!'`, { by: pattern(by.toLowerCase()) });
     if (since !== undefined) query.andWhere('a.entry >= :since', { since: encodeNumber(BigInt(since)) });

@@ -10,6 +10,8 @@ import {
   formatRef,
   isSealed,
   type NamespaceId,
+  type NamespaceRef,
+  namesOfActor,
   parseCenterKey,
   parseKey,
   releaseKey,
@@ -102,7 +104,7 @@ async function releaseRows(id: NamespaceId, row: ReleaseRow, releaseOf: ReadRele
 }
 
 function auditRows(source: string, entry: string, revision: string, row: AuditRow): IndexedRows {
-  const about = { entry, revision, actor: storable(row.by.name.toLowerCase()), action: storable(row.action) };
+  const about = { entry, revision, action: storable(row.action) };
   const places = placesOf(row).map(({ env = '', app = '', namespace = '', release }) => ({
     source,
     env: storable(env),
@@ -117,7 +119,14 @@ function auditRows(source: string, entry: string, revision: string, row: AuditRo
       ? []
       : [{ ...place, compared: '', path: storable(paths.join('\n').toLowerCase()) }];
   });
-  return { ...nothing, changes, audits: places.map((place) => ({ ...place, ...about })) };
+  const audits = places.map((place) => ({ ...place, ...about, actor: actorsOf(row, place) }));
+  return { ...nothing, changes, audits };
+}
+
+/** A row has only the editors of its own namespace, so the user filter reveals none of another. */
+function actorsOf({ by, editors, approvedBy }: AuditRow, place: NamespaceRef): string {
+  const edited = editors === undefined ? [] : (editors[formatRef(place)] ?? []);
+  return storable([...namesOfActor(by), ...edited, approvedBy ?? ''].join('\n').toLowerCase());
 }
 
 interface FoundText {

@@ -15,6 +15,7 @@ import { Injectable } from '@nestjs/common';
 import { Catalogue } from '../../catalogue/catalogue.js';
 import { type Principal } from '../../platform/access/principal.js';
 import { audited } from '../../platform/audit-log/audit-entry.js';
+import { changedSettings } from '../../platform/audit-log/changed-settings.js';
 import { CenterRandom } from '../../platform/runtime/random.js';
 import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
 import { StoreWriter } from '../../platform/store/store-writer.js';
@@ -80,6 +81,7 @@ export class WebhookService {
           action: 'webhook-created',
           subject: name,
           detail: new URL(url).origin,
+          settings: changedSettings(undefined, row),
         }),
       ],
     );

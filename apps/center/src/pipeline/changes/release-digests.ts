@@ -110,6 +110,12 @@ export class ReleaseDigests {
     return shown && { isInForce: inForce === number, ...shown };
   }
 
+  /** Like {@link notes}, for a release that may have been pruned. */
+  async notesOfRelease({ id, number }: ReleaseId): Promise<ChangeNotes | undefined> {
+    const [version] = await this.versions([releaseKey(id, number)]);
+    return version && this.notes(id, version);
+  }
+
   /** Who changed each path in a release. Undefined when that is unknown, because the previous release is gone. */
   async notes(id: NamespaceId, version: RowVersion): Promise<ChangeNotes | undefined> {
     return this.fromRelease('notes', version, async (row) => {

@@ -22,6 +22,7 @@ import { operationsMax } from '../../platform/store/transaction.js';
 import { type InForce, readInForce, trialsPrefix } from './in-force.js';
 import { auditSince, defaultHistory, firstKeptRelease, type KeptHistory } from './kept-history.js';
 import { changesOf } from './release-changes.js';
+import { releasedEditors } from './released-editors.js';
 import {
   type Admission,
   type DocumentToRelease,
@@ -121,7 +122,11 @@ export class Publisher {
       approval: admission.approval,
     });
     const numbers = new Map(published.map(({ id, number }) => [formatRef(id), number]));
-    const audit = auditOf(request, at, numbers, packedPaths);
+    const audit = auditOf(request, at, {
+      releases: numbers,
+      paths: packedPaths,
+      approvedBy: admission.approval?.by,
+    });
     const { conditions, operations } = this.planOf(request, published, inForce, audit);
     const also = (await request.also?.(numbers, admission)) ?? { conditions: [], operations: [] };
     const own = [...operations, ...also.operations, ...admission.operations];
@@ -264,15 +269,25 @@ function publishedOf(document: DocumentToRelease, { current, lastNumber }: InFor
 function auditOf(
   request: ReleaseRequest,
   at: number,
-  releases: ReadonlyMap<string, bigint>,
-  paths: string,
+  result: {
+    readonly releases: Released['numbers'];
+    readonly paths: string;
+    readonly approvedBy: string | undefined;
+  },
 ): AuditWrite {
   const { by, comment, action = 'released', documents } = request;
   const env = documents[0]?.id.env ?? '';
   const restoredTo = documents[0]?.restore?.to;
   return audited(
     by,
-    { action, env, releases, paths, restoredTo, ...(comment === '' ? {} : { comment }) },
+    {
+      action,
+      env,
+      ...result,
+      editors: releasedEditors(documents),
+      restoredTo,
+      ...(comment === '' ? {} : { comment }),
+    },
     at,
   );
 }

@@ -19,6 +19,8 @@ interface Release {
   /** From `packPaths`. */
   readonly paths: string;
   readonly restoredTo?: number;
+  readonly editors?: AuditRow['editors'];
+  readonly approvedBy?: string | undefined;
 }
 
 interface Trial {
@@ -41,6 +43,7 @@ interface Rollout extends Partial<Namespace> {
   readonly drafts: readonly string[];
   /** The rollout's id. */
   readonly detail: string;
+  readonly approvedBy?: string | undefined;
 }
 
 interface Approval {
@@ -197,6 +200,7 @@ interface AuditFields extends LifecycleFields {
 /** The store itself audits a restore. The other two actions occur only in stored entries. */
 type CenterAction = Exclude<AuditAction, 'restored' | 'token-upgraded' | 'data-keys-exported'>;
 
+/** Any event can have `settings`, which come from `changedSettings`. */
 export type AuditEvent = {
-  [Action in CenterAction]: { readonly action: Action } & AuditFields[Action];
+  [Action in CenterAction]: { readonly action: Action } & AuditFields[Action] & Pick<AuditRow, 'settings'>;
 }[CenterAction];

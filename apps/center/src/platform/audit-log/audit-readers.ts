@@ -12,6 +12,9 @@ export interface AuditPlace extends Scope {
 export const restoreAction = 'restored';
 export const envActionPrefix = 'env-';
 
+/** A deleted environment has no page, so the audit log of every environment shows these actions. */
+export const envRemovalActions = ['env-deleted', 'env-restored', 'env-purge-suspended', 'env-purged'];
+
 /** One place for each namespace of the entry, or a single place if it has none. */
 export function placesOf({ env, app, namespace, releases, drafts = [] }: AuditRow): readonly AuditPlace[] {
   const places: AuditPlace[] = [

@@ -11,6 +11,7 @@ import {
 import { type Principal } from '../../platform/access/principal.js';
 import { audited } from '../../platform/audit-log/audit-entry.js';
 import { type AuditEvent } from '../../platform/audit-log/audit-events.js';
+import { changedSettings } from '../../platform/audit-log/changed-settings.js';
 import { Member, StoreClient } from '../../platform/runtime/runtime.js';
 import { StoreWriter } from '../../platform/store/store-writer.js';
 
@@ -54,9 +55,17 @@ export class ProtectionService {
       const isAllowed = isProtected && (allowsEmergency ?? wasAllowed);
       const events: AuditEvent[] = [];
       if (isProtected !== (entry !== null))
-        events.push({ action: isProtected ? 'env-protected' : 'env-unprotected', env });
+        events.push({
+          action: isProtected ? 'env-protected' : 'env-unprotected',
+          env,
+          settings: changedSettings({ isProtected: entry !== null }, { isProtected }),
+        });
       if (isAllowed !== wasAllowed)
-        events.push({ action: isAllowed ? 'env-emergency-allowed' : 'env-emergency-disallowed', env });
+        events.push({
+          action: isAllowed ? 'env-emergency-allowed' : 'env-emergency-disallowed',
+          env,
+          settings: changedSettings({ allowsEmergency: wasAllowed }, { allowsEmergency: isAllowed }),
+        });
       const result: Protection = { env, isProtected, ...(isAllowed && { allowsEmergency: true }) };
       if (events.length === 0) return result;
       const revision = await this.writer.commit(

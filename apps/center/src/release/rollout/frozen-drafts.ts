@@ -3,6 +3,7 @@ import { compare, type Comparison, type Entry, op } from '@conclave/client';
 import {
   currentKey,
   decodeDraft,
+  editorsOf,
   draftKey,
   encodeDraft,
   formatRef,
@@ -63,13 +64,15 @@ export class FrozenDrafts {
     const entries = await this.entriesOf(row);
     if (entries.includes(undefined)) return undefined;
     return namespacesOf(row).map((id, at) => {
-      const { format, content, extends: bases, changes } = decodeDraft(entries[at]!.text);
+      const draft = decodeDraft(entries[at]!.text);
+      const { format, content, extends: bases, changes } = draft;
       return {
         id,
         format,
         content,
         extends: bases,
         changes,
+        editors: editorsOf(draft),
         seenCurrent: BigInt(row.documents[at]!.seenCurrent),
       };
     });

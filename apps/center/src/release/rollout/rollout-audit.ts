@@ -13,5 +13,6 @@ export function auditOfRollout(row: RolloutRow, change: RolloutChange, by: Actor
   const { env, id: detail, documents } = row;
   const [only] = documents.length === 1 ? documents : [];
   const place = only === undefined ? {} : { app: only.app, namespace: only.namespace };
-  return audited(by, { ...change, env, ...place, drafts: documents.map(formatRef), detail }, at);
+  const approval = change.action === 'rollout-started' && { approvedBy: row.approval?.by };
+  return audited(by, { ...change, ...approval, env, ...place, drafts: documents.map(formatRef), detail }, at);
 }

@@ -11,6 +11,7 @@ import {
 } from '../../catalogue/env-policy-row.js';
 import { type Principal } from '../../platform/access/principal.js';
 import { audited } from '../../platform/audit-log/audit-entry.js';
+import { changedSettings } from '../../platform/audit-log/changed-settings.js';
 import { checkNotDeleted, notDeleted } from '../../platform/namespace/deleted.js';
 import { StoreClient } from '../../platform/runtime/runtime.js';
 import { StoreWriter } from '../../platform/store/store-writer.js';
@@ -56,7 +57,11 @@ export class EnvPolicyService {
         [
           op.put(key, encodePolicyRow(next.row)),
           ...changed.map((name) =>
-            audited(principal.actor, { action: actions[name][after[name] ? 1 : 0], env }),
+            audited(principal.actor, {
+              action: actions[name][after[name] ? 1 : 0],
+              env,
+              settings: changedSettings(before, { ...before, [name]: after[name] }),
+            }),
           ),
         ],
       );

@@ -19,6 +19,7 @@ import {
 } from '../../platform/access/identity-rows.js';
 import { type Principal } from '../../platform/access/principal.js';
 import { audited } from '../../platform/audit-log/audit-entry.js';
+import { changedSettings } from '../../platform/audit-log/changed-settings.js';
 import { StoreWriter } from '../../platform/store/store-writer.js';
 import { secretPlace } from '../provider/code-flow.js';
 import { Issuers } from '../provider/issuers.js';
@@ -65,7 +66,11 @@ export class ProviderService {
             ? op.delete(identityKey('restriction'))
             : putRow('restriction', '', restriction),
           ...(before?.issuer === issuer && !isNarrowed ? [] : [putRow('issuer', '', { issuer })]),
-          audited(principal.actor, { action: 'sso-configured', subject: issuer }),
+          audited(principal.actor, {
+            action: 'sso-configured',
+            subject: issuer,
+            settings: changedSettings({ ...before, ...earlier }, { ...row, ...restriction }),
+          }),
         ],
       );
       if (written === undefined) return undefined;

@@ -18,7 +18,7 @@ export class IndexedAudit extends IndexedRow {
   @Column('text', { default: '' })
   revision!: string;
 
-  /** The name of the actor, in lower case. */
+  /** The names of the author, the editors and the approver in lower case, one on each line. */
   @Column('text')
   actor!: string;
 
