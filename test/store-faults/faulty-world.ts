@@ -1,7 +1,9 @@
 import { type ConclaveClient } from '@conclave/client';
 import { fakeConclave } from '@conclave/client/testing';
 import { centerPrefixes } from '@conclave/config-model';
+import { of } from 'rxjs';
 import { WebhookSender } from '../../apps/center/src/activity/webhook/webhook-sender.js';
+import { MemberAccounts } from '../../apps/center/src/platform/member/accounts.js';
 import { type Member } from '../../apps/center/src/platform/runtime/runtime.js';
 import { requestProgress } from '../../apps/center/src/platform/store/request-receipts.js';
 import { type FakeWorld } from '../../libs/client/src/testing/fake-client.js';
@@ -43,7 +45,12 @@ export class FaultyWorld {
     private readonly pending: Set<Promise<unknown>>,
   ) {}
 
-  static async open(member: Member, injector: Injector, hasIndex = false): Promise<FaultyWorld> {
+  static async open(
+    member: Member,
+    injector: Injector,
+    hasIndex = false,
+    hasAuthStatus = false,
+  ): Promise<FaultyWorld> {
     const fake = fakeConclave();
     const memory = Reflect.get(fake, 'world') as FakeWorld;
     memory.store.write((mvcc) => (mvcc.revision = firstRevision));
@@ -51,6 +58,7 @@ export class FaultyWorld {
     const client = clientOver(connection, memory);
     const pending = new Set<Promise<unknown>>();
     const tracked: Member = { isPresent: true, call: tracking(pending, member.call.bind(member)) };
+    if (hasAuthStatus) serveAuthStatus(client, tracked);
     const world = await World.open(faultyMember(tracked, injector), { fake, client, hasIndex });
     // The world reuses these sessions, so they must be part of every saved state.
     for (const user of ['root', 'alpha', 'person:alpha']) await world.login(user);
@@ -146,6 +154,15 @@ export class FaultyWorld {
 export function asRequest<T>(work: () => Promise<T>): Promise<T> {
   const progress = { key: undefined, actions: [], hasWritten: false, isOver: false };
   return requestProgress.run(progress, work).finally(() => (progress.isOver = true));
+}
+
+/** The store in memory has no users, so the center's client reads the state of the member's. */
+function serveAuthStatus(client: ConclaveClient, member: Member): void {
+  const call = async () => {
+    const { isEnabled, authRevision } = await new MemberAccounts(member).describe('', true);
+    return { enabled: isEnabled, authRevision };
+  };
+  Object.assign(client, { cluster: { ...client.cluster, endpoints$: of(['member']), call } });
 }
 
 function tracking<Args extends unknown[], T>(

@@ -97,7 +97,8 @@ function afterFault({ failing, effect, observed }: JobResult, control: JobResult
 /** Each run has its own center, because a job keeps state in memory that a restore would not reset. */
 async function runJob(subject: JobSubject, disturbance: Disturbance): Promise<JobResult> {
   const injector = new Injector(() => openRequest() === undefined);
-  const stage = await FaultyWorld.open(subject.member, injector, subject.scenario.hasIndex);
+  const { hasIndex, hasAuthStatus } = subject.scenario;
+  const stage = await FaultyWorld.open(subject.member, injector, hasIndex, hasAuthStatus);
   const users = await stage.users.read();
   try {
     subject.plant?.(stage);

@@ -39,6 +39,8 @@ export interface JobScenario {
   /** Another job for which the trigger makes work due. A fault that hits its writes must show in its state and log. */
   readonly alsoTriggers?: JobName;
   readonly hasIndex?: true;
+  /** Lets the center see the auth revision. In other runs, it would report the users that the test restores. */
+  readonly hasAuthStatus?: true;
   /** Describes the part of the result that is not in the store. */
   readonly observe?: (stage: FaultyWorld) => Promise<readonly string[]> | readonly string[];
 }
@@ -222,6 +224,15 @@ const writing = {
       before: [createApp, createToken, ...releaseWithGrant, ...removeLink],
       trigger: [],
       seconds: 90,
+    },
+  ],
+  'access-changes': [
+    {
+      title: 'audit a role that no center has added',
+      before: [wait(6)],
+      trigger: [{ title: 'add a role in the store', prepare: ({ users }) => users.calls.addRole('unknown') }],
+      seconds: 10,
+      hasAuthStatus: true,
     },
   ],
   'build-retention': [

@@ -98,6 +98,8 @@ export const auditActions = [
   'session-revoked',
   'administrator-created',
   'authentication-enabled',
+  'authentication-disabled',
+  'access-changed',
   'webhook-created',
   'webhook-tested',
   'webhook-deleted',

@@ -6,6 +6,7 @@ export type JobName =
   | 'webhooks'
   | 'purge'
   | 'token-grants'
+  | 'access-changes'
   | 'build-retention'
   | 'message-retention'
   | 'fleet-journal'

@@ -27,8 +27,9 @@ export function ActivityLine({
   const { say, language } = useTexts();
   const { releases = [], by, at, comment, action, restoredTo, editors = [], approvedBy } = entry;
   const hasOtherEditors = editors.some((name) => name !== by.name);
-  // The comment of a restore repeats its note in English.
-  const isRestore = action === 'restored';
+  const isBypass = action === 'authentication-disabled' || action === 'access-changed';
+  // The comments of these actions repeat their notes in English.
+  const hasNote = isBypass || action === 'restored';
   return (
     <div>
       <Who by={by} />
@@ -47,12 +48,13 @@ export function ActivityLine({
           ))
         )}
         <EntryDetails entry={entry} />
+        {isBypass && <div className="small">{say('auditSeeMemberLog')}</div>}
         <div className="small dim cut">
-          <Author by={by} /> · <When at={at} />
+          {isBypass ? say('auditUnknownAuthor') : <Author by={by} />} · <When at={at} />
           {hasOtherEditors && ` · ${say('approvalEditedBy', { name: editors.join(say('comma')) })}`}
           {approvedBy !== undefined && ` · ${say('approvalApprovedBy', { name: approvedBy })}`}
           {restoredTo !== undefined && ` · ${say('restoredTo', { time: clock(restoredTo, language) })}`}
-          {comment !== '' && !isRestore && ` · ${comment}`}
+          {comment !== '' && !hasNote && ` · ${comment}`}
         </div>
       </div>
       {children}

@@ -112,6 +112,8 @@ const groupOf: Readonly<Record<AuditAction, (typeof groups)[number]>> = {
   'session-revoked': 'access',
   'administrator-created': 'access',
   'authentication-enabled': 'access',
+  'authentication-disabled': 'access',
+  'access-changed': 'access',
   'webhook-created': 'webhooks',
   'webhook-tested': 'webhooks',
   'webhook-deleted': 'webhooks',

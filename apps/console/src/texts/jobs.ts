@@ -30,6 +30,9 @@ export const jobsEn = {
   jobPurpose_purge: 'Purges deleted environments, apps and namespaces.',
   'job_token-grants': 'Token permissions',
   'jobPurpose_token-grants': 'Revokes permissions that app tokens no longer use.',
+  'job_access-changes': 'Access monitor',
+  'jobPurpose_access-changes':
+    'Audits changes of users, roles and authentication that bypass the config center.',
   'job_build-retention': 'Build retention',
   'jobPurpose_build-retention': 'Prunes old reports of declared keys.',
   'job_message-retention': 'Message retention',
@@ -80,6 +83,8 @@ export const jobsZh: Readonly<Record<keyof typeof jobsEn, string>> = {
   jobPurpose_purge: '清除已删除的环境、应用和命名空间。',
   'job_token-grants': '令牌权限',
   'jobPurpose_token-grants': '撤销应用令牌不再使用的权限。',
+  'job_access-changes': '权限变更监测',
+  'jobPurpose_access-changes': '将绕过配置中心的用户、角色和身份认证更改记入审计日志。',
   'job_build-retention': '构建记录清理',
   'jobPurpose_build-retention': '清理过旧的配置项声明记录。',
   'job_message-retention': '消息清理',

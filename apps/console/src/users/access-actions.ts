@@ -17,6 +17,8 @@ export const accessPages = {
   'cli-login-confirmed': '/-/cli',
   'session-revoked': '/-/cli',
   'authentication-enabled': '/-/access',
+  'authentication-disabled': '/-/access',
+  'access-changed': '/-/users',
   'token-created': '/-/access',
   'token-deleted': '/-/access',
 } as const;

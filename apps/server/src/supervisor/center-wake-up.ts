@@ -11,11 +11,12 @@ export const workPrefixes: readonly string[] = [
 
 /**
  * Instance reports, what the center has recorded about them, and the places of global jobs, which can become
- * overdue without any instance. One center is enough to follow these.
+ * overdue without any instance. Also the auth revision that the audit log expects. One center is enough to follow these.
  */
 const fleetPrefixes: readonly string[] = [
   '/conclave/instances/',
   '/conclave/fleet/',
+  '/conclave/auth-state',
   'schedules/',
   '/conclave/settings/key-prefixes/',
 ];

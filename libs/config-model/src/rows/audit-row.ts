@@ -42,6 +42,8 @@ export interface AuditRow {
   readonly subject?: string;
   /** What changed about the subject, such as a role's name. Never a configuration value. */
   readonly detail?: string;
+  /** Set when the writer has added its changes of users and roles to the expected auth revision. */
+  readonly isCounted?: boolean;
   /** For a restore: when the backup was taken. */
   readonly backupAt?: number;
   /** For `rolled-back`: the time to which an app was restored. */
@@ -74,6 +76,7 @@ export function decodeAudit(text: string): AuditRow {
     ...(Object.fromEntries(texts) as Partial<AuditRow>),
     ...(row.has('backupAt') ? { backupAt: row.integer('backupAt') } : {}),
     ...(row.has('restoredTo') ? { restoredTo: row.integer('restoredTo') } : {}),
+    ...(row.has('isCounted') ? { isCounted: row.boolean('isCounted') } : {}),
     ...(row.has('drafts') ? { drafts: row.strings('drafts') } : {}),
     ...(row.has('editors') ? { editors: readEditors(row) } : {}),
     ...(row.has('settings') ? { settings: readSettings(row) } : {}),

@@ -224,7 +224,7 @@ function scopedEntry(
   { id, row }: StoredEntry,
   deletions: Deletions,
 ): { readonly entry: ActivityEntry; readonly kept: readonly ReleaseId[] } {
-  const { releases, drafts, editors, paths: _, comment = '', ...fields } = row;
+  const { releases, drafts, editors, paths: _, isCounted: __, comment = '', ...fields } = row;
   const { env = '' } = row;
   const canView = (name: string): boolean =>
     couldView(principal, { env, ...parseRef(name) }, row.at, deletions);

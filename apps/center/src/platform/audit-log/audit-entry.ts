@@ -1,5 +1,6 @@
 import { type Actor, auditKey, encodeAudit, type Row } from '@conclave/config-model';
 import { type CenterRandom, systemRandom } from '../runtime/random.js';
+import { isAccessAction } from './access-actions.js';
 import { type AuditEvent } from './audit-events.js';
 
 /** The author of what background jobs do. */
@@ -26,5 +27,6 @@ export function auditSuffixes(count: number, random: CenterRandom = systemRandom
 /** The only place that encodes an audit entry. */
 export function auditRow({ event, by, at }: AuditWrite, now: number, suffix = auditSuffixes(1)[0]!): Row {
   const time = at ?? now;
-  return { key: auditKey(time, suffix), value: encodeAudit({ at: time, by, ...event }) };
+  const isCounted = isAccessAction(event.action) || undefined;
+  return { key: auditKey(time, suffix), value: encodeAudit({ at: time, by, ...event, isCounted }) };
 }

@@ -180,6 +180,10 @@ interface AuditFields extends LifecycleFields {
   readonly 'administrator-created': { readonly subject: string };
   readonly 'authentication-enabled': object;
 
+  // Changes that no center has made. `comment` says where to find their author.
+  readonly 'authentication-disabled': { readonly comment: string };
+  readonly 'access-changed': { readonly comment: string };
+
   // Signing in. `subject` is a user, the issuer or a rule. `detail` is the rule's terms, the person, or an address.
   readonly 'person-unblocked': { readonly subject: string };
   readonly 'sso-configured': { readonly subject: string };

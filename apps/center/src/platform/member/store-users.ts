@@ -2,6 +2,7 @@ import { Buffer } from 'node:buffer';
 import { CenterError, type KeyRight } from '@conclave/center-api';
 import { authpb, etcdserverpb as pb, type ProtocolErrorName, withRandomPassword } from '@conclave/protocol';
 import { Injectable } from '@nestjs/common';
+import { Subject } from 'rxjs';
 import { Member } from '../runtime/runtime.js';
 import { openRequest } from '../store/request-receipts.js';
 import { classify, isRejection, tolerate } from '../store/store-errors.js';
@@ -15,6 +16,9 @@ const { Permission_Type } = authpb;
  */
 @Injectable()
 export class StoreUsers {
+  /** Emits for each call of this center that has, or may have, raised the store's auth revision. */
+  readonly changed$ = new Subject<void>();
+
   constructor(
     private readonly member: Member,
     private readonly writer: StoreWriter,
@@ -105,9 +109,9 @@ export class StoreUsers {
    */
   private async change(method: string, request: Uint8Array, ...repeated: ProtocolErrorName[]): Promise<void> {
     await this.writer.announce();
-    await this.call(method, request).catch(async (error: unknown) => {
+    await this.send(method, request).catch(async (error: unknown) => {
       if (classify(error) === 'permanent') throw error;
-      await this.call(method, request).catch((cause: unknown) => {
+      await this.send(method, request).catch((cause: unknown) => {
         if (isRejection(cause, ...repeated)) return;
         const message = "the store's response was lost; check whether the user or role was changed";
         throw new CenterError({ code: 'unknown-outcome', message }, { cause });
@@ -115,6 +119,14 @@ export class StoreUsers {
     });
     const progress = openRequest();
     if (progress !== undefined) progress.hasWritten = true;
+  }
+
+  private async send(method: string, request: Uint8Array): Promise<void> {
+    await this.call(method, request).catch((error: unknown) => {
+      if (classify(error) !== 'permanent') this.changed$.next();
+      throw error;
+    });
+    this.changed$.next();
   }
 
   private call(method: string, request: Uint8Array): Promise<Uint8Array> {
