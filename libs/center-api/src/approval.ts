@@ -1,5 +1,6 @@
 import { type Actor, type NamespaceRef, refText } from '@conclave/config-model';
 import { type ChangedSetting } from './draft-changes.js';
+import { type NumberedRelease } from './instance.js';
 import { type ChangedValue, type EffectiveChange, type Int64, type Reach } from './namespace.js';
 import { type Preflight, type PreflightOptions } from './preflight.js';
 import { type EmergencyRestore, type RestoreNotes, type RestoreTarget } from './restore.js';
@@ -40,6 +41,28 @@ export interface ApprovalStep {
   readonly comment: string;
 }
 
+/** An approval, a rejection or a withdrawal. */
+export interface ApprovalDecision extends ApprovalStep {
+  readonly state: 'approved' | 'rejected' | 'withdrawn';
+}
+
+/** Requesting the same change again, after a withdrawal or after it was applied, begins the request's next attempt. */
+export interface ApprovalAttempt {
+  /** The first attempt is 1. */
+  readonly number: number;
+  readonly requested: ApprovalStep;
+  /** Oldest first. */
+  readonly decisions: readonly ApprovalDecision[];
+  /** Set when the approved change was applied, such as by a rollout that was then aborted. */
+  readonly isApplied?: true;
+}
+
+/** A rejection of a request's documents, which may have been part of another request. */
+export interface EarlierRejection extends ApprovalStep {
+  readonly request: string;
+  readonly kind: ApprovalRequest['kind'];
+}
+
 /** A change in a protected environment. Attempting the change creates the request. */
 export interface ApprovalRequest {
   readonly env: string;
@@ -64,15 +87,19 @@ export interface ApprovalRequest {
   readonly skipRollback?: string;
   /** The requester's reason why the change may fail work. */
   readonly expectErrors?: string;
-  /** The release policy, unless the approved change is applied with another one. The approval does not cover it. */
+  /** The release policy. Applying the change with another one cannot remove its rollback, or shorten its bake or timeout. */
   readonly policy?: ReleasePolicy;
   /** Set when the release includes changes from an aborted rollout. */
   readonly includeAborted?: true;
   /** The users who edited the drafts, and the CI logins that triggered a pipeline's edits. They cannot approve. */
   readonly editors: readonly string[];
   readonly requested: ApprovalStep;
-  /** The approval, rejection or withdrawal. */
+  /** The latest approval, rejection or withdrawal of the current attempt. */
   readonly decided?: ApprovalStep;
+  /** The decisions of the current attempt that no longer apply, oldest first. */
+  readonly earlierDecisions?: readonly ApprovalDecision[];
+  /** The last 20 attempts before the current one, oldest first. */
+  readonly earlierAttempts?: readonly ApprovalAttempt[];
   /** Milliseconds since the Unix epoch. */
   readonly expiresAt: number;
 }
@@ -97,7 +124,11 @@ export interface OutdatedCause extends NamespaceRef {
 export interface ApprovalReview extends ApprovalRequest {
   /** For an outdated request, as far as the causes are known. */
   readonly outdatedBy?: readonly OutdatedCause[];
-  /** Empty once the drafts or releases differ from what was requested. */
+  /** For an open request: the rejections of the same documents, under any kind of request, oldest first. */
+  readonly rejections?: readonly EarlierRejection[];
+  /** For an applied request: its releases, as far as they are retained. `diffs` then has their changes. */
+  readonly releases?: readonly NumberedRelease[];
+  /** Empty once the drafts or releases differ from what was requested, unless the request has `releases`. */
   readonly diffs: readonly ApprovalDiff[];
   /** For each affected namespace that you can view. */
   readonly effective?: readonly EffectiveChange[];
@@ -128,6 +159,30 @@ export interface Approvals extends Protection {
 
 export interface DecideApproval {
   readonly comment?: string;
+}
+
+/** All retained attempts of a request, with the current one last. */
+export function attemptsOf(request: ApprovalRequest): readonly ApprovalAttempt[] {
+  const { state, requested, earlierAttempts = [] } = request;
+  const number = (earlierAttempts.at(-1)?.number ?? 0) + 1;
+  return [
+    ...earlierAttempts,
+    { number, requested, decisions: decisionsOf(request), ...(state === 'used' && { isApplied: true }) },
+  ];
+}
+
+/** The decisions of a request's current attempt, oldest first. */
+export function decisionsOf({
+  state,
+  decided,
+  earlierDecisions = [],
+}: ApprovalRequest): readonly ApprovalDecision[] {
+  if (decided === undefined) return earlierDecisions;
+  // Of the decided requests, only an approved one is applied or becomes outdated.
+  return [
+    ...earlierDecisions,
+    { ...decided, state: state === 'rejected' || state === 'withdrawn' ? state : 'approved' },
+  ];
 }
 
 /** True for an open request that an edit of this draft makes outdated. A rollback or restore takes no draft. */

@@ -149,6 +149,8 @@ export interface Rollout {
   readonly plan: Required<RolloutPlan>;
   readonly comment: string;
   readonly by: Actor;
+  /** In a protected environment: the user who approved the rollout. */
+  readonly approvedBy?: string;
   /** Milliseconds since the Unix epoch. */
   readonly startedAt: number;
   readonly endedAt?: number;

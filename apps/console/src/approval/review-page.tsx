@@ -1,15 +1,19 @@
 import './approval.css';
-import { type ApprovalReview, type ApprovalStep, hiddenApp, isFailedRolloutOf } from '@conclave/center-api';
+import {
+  type ApprovalReview,
+  attemptsOf,
+  decisionsOf,
+  hiddenApp,
+  isFailedRolloutOf,
+} from '@conclave/center-api';
 import { useMutation, useQuery } from '@tanstack/react-query';
 import { useNavigate, useParams } from '@tanstack/react-router';
 import { type ReactElement, useState } from 'react';
 import { center, read } from '../center.js';
 import { StatusErrors } from '../overview/status-errors.js';
-import { PipelineRun } from '../parts/author.js';
 import { Failure, Skeleton } from '../parts/failure.js';
 import { CommentField } from '../parts/override-field.js';
 import { DocumentDiffs, nameOf } from '../parts/review.js';
-import { When } from '../parts/when.js';
 import { ReasonButton, useDenial, useNeedsAll } from '../parts/write-button.js';
 import { PreflightResult } from '../preflight/preflight-panel.js';
 import { RestoreNoteList } from '../restore/restore-preview.js';
@@ -18,6 +22,7 @@ import { exact } from '../texts/time.js';
 import { RequestTitle, tones } from './approval-links.js';
 import { reloadApprovals, reviewQuery } from './approval-queries.js';
 import { DependentRequests } from './draft-requests.js';
+import { EarlierAttempts, Rejections, ReleaseLinks, StepRow } from './request-history.js';
 
 type Action = 'approve' | 'reject' | 'withdraw' | 'apply';
 
@@ -53,6 +58,7 @@ export function ReviewPage(): ReactElement {
           <DependentRequests env={env} released={review.documents} />
         </>
       )}
+      <Rejections review={review} />
       <div className="approval">
         <Terms review={review} />
         <div className="panel">
@@ -69,6 +75,7 @@ export function ReviewPage(): ReactElement {
         {preflightResult !== undefined && (
           <PreflightResult title={say('approvalPreflight')} result={preflightResult} />
         )}
+        <EarlierAttempts review={review} />
         <Actions key={id} review={review} />
       </div>
     </>
@@ -87,8 +94,7 @@ function emptyText({ state, outdatedBy = [] }: ApprovalReview, say: Say): string
 
 function Terms({ review }: { readonly review: ApprovalReview }): ReactElement {
   const { say, language } = useTexts();
-  const { restore, requested, decided, editors, documents, plan, target, preflight, allowMissingKeys } =
-    review;
+  const { restore, requested, editors, documents, plan, target, preflight, allowMissingKeys } = review;
   const labels = Object.entries(plan?.labels ?? {})
     .map(([name, values]) => `${name}=${values.join('|')}`)
     .join(say('comma'));
@@ -127,29 +133,20 @@ function Terms({ review }: { readonly review: ApprovalReview }): ReactElement {
         review.reach === undefined && say('approvalInstances', { name: `${app} / ${namespace}`, count }),
     ),
   ].filter((term): term is string => Boolean(term));
-  const step = (
-    text: 'approvalRequestedBy' | 'approvalDecidedBy',
-    { by, at, comment }: ApprovalStep,
-  ): ReactElement => (
-    <div>
-      <span className="grow">
-        {say(text, { name: by.name })}
-        <PipelineRun by={by} />
-        {comment !== '' && say('colon') + comment}
-      </span>
-      <span className="small dim">
-        <When at={at} />
-      </span>
-    </div>
-  );
   return (
     <div className="panel">
+      {review.earlierAttempts !== undefined && (
+        <h2>{say('approvalAttempt', { number: attemptsOf(review).at(-1)!.number })}</h2>
+      )}
       <div className="list">
-        {step('approvalRequestedBy', requested)}
+        <StepRow step={requested} />
         {terms.map((term) => (
           <div key={term}>{term}</div>
         ))}
-        {decided !== undefined && step('approvalDecidedBy', decided)}
+        {decisionsOf(review).map((decision, at) => (
+          <StepRow key={at} step={decision} />
+        ))}
+        <ReleaseLinks review={review} />
       </div>
     </div>
   );

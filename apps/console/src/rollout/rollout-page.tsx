@@ -44,7 +44,7 @@ export function RolloutPage() {
   const { data: rollout, error, isPending, refetch } = useQuery(rolloutQuery(env, id));
   if (isPending) return <Skeleton />;
   if (rollout === undefined) return <Failure error={error} retry={() => void refetch()} />;
-  const { by, startedAt, comment } = rollout;
+  const { by, approvedBy, startedAt, comment } = rollout;
   return (
     <>
       <div className="title">
@@ -52,6 +52,7 @@ export function RolloutPage() {
           <h1>{say('rolloutOf', { name: namesOf(rollout, say) })}</h1>
           <p>
             <Author by={by} /> · <When at={startedAt} /> · <span className="mono">{id}</span>
+            {approvedBy !== undefined && ` · ${say('approvalApprovedBy', { name: approvedBy })}`}
             {comment !== '' && ` · ${comment}`}
           </p>
         </div>

@@ -6,6 +6,8 @@ export {
   type AppliedAction,
   applyPromotion,
   type ApprovalClient,
+  type ApprovalAttempt,
+  type ApprovalDecision,
   type ApprovalDiff,
   type ApprovalDocument,
   type ApprovalRequest,
@@ -68,6 +70,7 @@ export {
   type DraftDocument,
   type DraftMarks,
   type DraftToRelease,
+  type EarlierRejection,
   type EditDraft,
   type EffectiveChange,
   type EffectiveConfig,
@@ -107,6 +110,7 @@ export {
   type LiveEvent,
   type NamePage,
   type NameQuery,
+  type MatchedPath,
   type MissingReader,
   type NameScope,
   type NamespaceName,
@@ -194,6 +198,8 @@ export type {
   DeclaredType,
   DocumentFormat,
   KeyWarning,
+  SettingChange,
+  SettingValue,
 } from '@conclave/config-model';
 export type {
   AppKeys,

@@ -13,6 +13,6 @@ import { PastConfigService } from './past-config.service.js';
   imports: [ChangesModule, DeclaredModule, InstanceModule, ProtectionModule, StoreModule],
   controllers: [HistoryController],
   providers: [ConfigHistories, HistoryService, PastConfigService],
-  exports: [ChangesModule, ConfigHistories],
+  exports: [ChangesModule, ConfigHistories, HistoryService],
 })
 export class HistoryModule {}

@@ -1,6 +1,8 @@
 import {
   type ApprovalReview,
+  type ApprovalStep,
   CenterError,
+  type EarlierRejection,
   hiddenApp,
   overridesOf,
   type Preflight,
@@ -29,6 +31,7 @@ import {
   protectionOf,
   Protections,
 } from './protections.js';
+import { historyOf, rejectionsOf, withoutDecision } from './request-history.js';
 import {
   completedPolicy,
   decodeRequest,
@@ -89,7 +92,7 @@ export class ApprovalGate {
     const isValid =
       namespacesOf(row).every((id) => approver.may('releaser', id)) &&
       (await this.obstacle(row.decided.by.name, row)) === undefined;
-    return isValid ? row : { ...row, state: 'pending', decided: undefined };
+    return isValid ? row : { ...withoutDecision(row), state: 'pending' };
   }
 
   /** @throws CenterError `forbidden` (rejects), after it has stored a request for a change that has none. */
@@ -129,10 +132,12 @@ export class ApprovalGate {
     }
     if (row !== undefined && isOpen(row)) await this.addRollback(row, revision, proposal.policy);
     if (row?.state === 'approved') throw releaserRequired(row);
-    if (row?.state === 'pending' || row?.state === 'rejected') throw approvalRequired(row);
-    const created = this.rowOf(candidate, terms, id);
+    if (row?.state === 'rejected') throw approvalRequired(row);
+    const rejection = (await rejectionsOf(this.client, env, documents, this.clock.wall())).at(-1);
+    if (row?.state === 'pending') throw approvalRequired(row, rejection);
+    const created = { ...this.rowOf(candidate, terms, id), ...historyOf(row) };
     await this.store(created, revision);
-    throw approvalRequired(created);
+    throw approvalRequired(created, rejection);
   }
 
   /**
@@ -280,14 +285,24 @@ function releaserRequired({ id, decided }: RequestRow): CenterError {
   return new CenterError({ code: 'forbidden', reason: 'approval-required', approval: id, message });
 }
 
-function approvalRequired({ env, id, kind, state, decided, preflightResult }: RequestRow): CenterError {
+function approvalRequired(
+  { env, id, kind, state, decided, preflightResult }: RequestRow,
+  earlier?: EarlierRejection,
+): CenterError {
   const warning = preflightResult?.state === 'rejected' ? 'running instances reject its values; ' : '';
-  const why = decided?.comment ? ` (${decided.comment})` : '';
+  const rejected =
+    earlier === undefined
+      ? ''
+      : `${earlier.by.name} rejected these changes in request ${earlier.request}${commentText(earlier)}; `;
   const message =
     state === 'rejected'
-      ? `${decided?.by.name} rejected this ${kind} in request ${id}${why}; nothing was changed; ` +
+      ? `${decided?.by.name} rejected this ${kind} in request ${id}${commentText(decided)}; nothing was changed; ` +
         'change the content, or withdraw the request and retry'
       : `'${env}' is protected, and this ${kind} awaits approval as request ${id}; nothing was changed; ` +
-        `${warning}retry after another releaser has approved it`;
+        `${warning}${rejected}retry after another releaser has approved it`;
   return new CenterError({ code: 'forbidden', reason: 'approval-required', approval: id, message });
+}
+
+function commentText(step: ApprovalStep | undefined): string {
+  return step?.comment ? ` (${step.comment})` : '';
 }

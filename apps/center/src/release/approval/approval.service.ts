@@ -7,6 +7,7 @@ import {
 } from '@conclave/center-api';
 import { compare, op, type Revision } from '@conclave/client';
 import { Injectable } from '@nestjs/common';
+import { HistoryService } from '../../activity/history/history.service.js';
 import { Instances } from '../../fleet/instance/instances.js';
 import { Changes } from '../../pipeline/changes/changes.js';
 import { DocumentSecrets } from '../../pipeline/keys/document-secrets.js';
@@ -14,6 +15,7 @@ import { HiddenApps } from '../../pipeline/preflight/hidden-apps.js';
 import { visibleGroup } from '../../pipeline/preflight/preflight-result.js';
 import { ApprovalGate } from '../../pipeline/protection/approval-gate.js';
 import { noLogin, Protections } from '../../pipeline/protection/protections.js';
+import { rejectionsOf, withoutDecision } from '../../pipeline/protection/request-history.js';
 import {
   decodeRequest,
   encodeRequest,
@@ -34,6 +36,7 @@ import { SecretChoices } from '../direct/secret-choices.js';
 import { EmergencyService } from '../restore/emergency.service.js';
 import { RestoreLimits } from '../restore/restore-limits.js';
 import { RestorePlanner } from '../restore/restore-planner.js';
+import { AppliedReleases } from './applied-releases.js';
 import { basesOf, outdatedCauses, requestedChange, type RequestedDocument } from './requested-change.js';
 import { UnapprovedReleases } from './unapproved-releases.js';
 
@@ -70,6 +73,8 @@ export class ApprovalService {
     private readonly planner: RestorePlanner,
     private readonly limits: RestoreLimits,
     private readonly emergencies: EmergencyService,
+    private readonly applied: AppliedReleases,
+    private readonly history: HistoryService,
   ) {}
 
   async list(principal: Principal, env: string): Promise<Approvals> {
@@ -147,7 +152,7 @@ export class ApprovalService {
       throw wrongState(review, state);
     // The editors are stored, so that a later link between one of them and the approver ends the approval.
     const next = {
-      ...row,
+      ...withoutDecision(row),
       editors: review.editors,
       state,
       decided: { by: principal.actor, at: this.clock.wall(), comment },
@@ -157,7 +162,8 @@ export class ApprovalService {
       [compare.modRevision(key).equals(revision)],
       [op.put(key, encodeRequest(next)), audited(principal.actor, requestEvent(row, action, comment))],
     );
-    if (written !== undefined) return { ...review, state, decided: next.decided };
+    if (written !== undefined)
+      return { ...review, state, decided: next.decided, earlierDecisions: next.earlierDecisions };
     const message = `another user changed request ${row.id} at the same time; nothing was changed; review it again`;
     throw new CenterError({ code: 'conflict', message });
   }
@@ -168,6 +174,8 @@ export class ApprovalService {
   ): Promise<ApprovalReview> {
     const { env } = row;
     const change = await this.changeOf(row);
+    if (change === undefined && row.state === 'used')
+      return { ...row, ...(await this.released(principal, { row, revision })) };
     if (change === undefined && !isOpen(row)) return { ...row, diffs: [] };
     if (change === undefined)
       return {
@@ -190,15 +198,37 @@ export class ApprovalService {
     const groups = new HiddenApps(principal, env).inGroups(visible);
     const editors = [...new Set([...row.editors, ...documents.flatMap((each) => each.editors ?? [])])];
     const cannotApprove = await this.gate.obstacle(principal.user ?? '', { ...row, editors });
+    const requested = change.map(({ document }) => document);
+    const rejections = isOpen(row) ? await rejectionsOf(this.client, env, requested, this.clock.wall()) : [];
     return {
       ...row,
       editors,
+      ...(rejections.length > 0 && { rejections }),
       ...(cannotApprove && { cannotApprove }),
       diffs: await Promise.all(diffs),
       ...(await this.changes.preview(principal, env, documents)),
       ...(preflightResult && { preflightResult: { ...preflightResult, groups } }),
       ...(await this.restoreNotes(principal, row)),
     };
+  }
+
+  private async released(
+    principal: Principal,
+    { row, revision }: StoredRequest,
+  ): Promise<Pick<ApprovalReview, 'diffs' | 'releases'>> {
+    const applied = await this.applied.of(row, revision);
+    if (applied.length === 0) return { diffs: [] };
+    const diffs = applied.map(async ({ id, number }): Promise<ApprovalDiff> => {
+      const { changes, settings = [] } = await this.history.release(principal, id, number);
+      const instances = (await this.instances.readers(id.env, [id])).length;
+      return { app: id.app, namespace: id.namespace, changes, settings, instances };
+    });
+    const releases = applied.map(({ id: { app, namespace }, number }) => ({
+      app,
+      namespace,
+      release: String(number),
+    }));
+    return { diffs: await Promise.all(diffs), releases };
   }
 
   private changeOf(row: RequestRow): Promise<readonly RequestedDocument[] | undefined> {

@@ -1,5 +1,6 @@
 import {
   type ApprovalRequest,
+  attemptsOf,
   type CenterError,
   type PreflightOptions,
   type ReleasePolicy,
@@ -14,6 +15,7 @@ import { ReleasePipeline } from '../../pipeline/publishing/release-pipeline.js';
 import { planRelease } from '../direct/planned-release.js';
 import { ann as anonymous, billing, limits, RolloutWorld } from '../../testing/rollout-world.js';
 import { openTestCenter, type TestCenter, userWith } from '../../testing/test-center.js';
+import { RolloutService } from '../rollout/rollout.service.js';
 import { ApprovalService } from './approval.service.js';
 import { ProtectionService } from './protection.service.js';
 
@@ -451,4 +453,82 @@ describe('a protected environment', () => {
     await expect(protect(true, anonymous)).rejects.toThrow('needs logins');
     await edit(2).then(() => release());
   });
+});
+
+describe("a request's history", () => {
+  const startRollout = () =>
+    world.whileTimePasses(
+      center.app.get(RolloutService).start(ann, { env, documents: [billing], plan: { steps: ['1'] } }),
+    );
+  const summaryOf = (request: ApprovalRequest) =>
+    attemptsOf(request).map(({ number, decisions }) => [
+      number,
+      ...decisions.map(({ state, by, comment }) => `${state} ${by.name} ${comment}`),
+    ]);
+
+  it('keeps every decision of every attempt under one ID', async () => {
+    await edit(2);
+    const request = await requestOf(release());
+    await approvals.decide(bob, request, 'approved', 'fine');
+    await approvals.decide(cyd, request, 'rejected', 'too risky');
+    await approvals.decide(ann, request, 'withdrawn', 'later');
+    expect(await requestOf(release())).toEqual(request);
+    await approvals.decide(bob, request, 'approved', 'now');
+    expect(summaryOf(await approvals.get(bob, request))).toEqual([
+      [1, 'approved bob fine', 'rejected cyd too risky', 'withdrawn ann later'],
+      [2, 'approved bob now'],
+    ]);
+  });
+
+  it('shows a withdrawn rejection for the same documents under another kind of request', async () => {
+    await edit(2);
+    const first = await requestOf(release());
+    await approvals.decide(cyd, first, 'rejected', 'too risky');
+    await approvals.decide(ann, first, 'withdrawn');
+    await expect(startRollout()).rejects.toThrow(
+      `cyd rejected these changes in request ${first.id} (too risky)`,
+    );
+    expect((await approvals.get(bob, await requestOf(startRollout()))).rejections).toMatchObject([
+      { request: first.id, kind: 'release', by: { name: 'cyd' }, comment: 'too risky' },
+    ]);
+    await edit(3);
+    expect((await approvals.get(bob, await requestOf(release()))).rejections).toBeUndefined();
+  });
+
+  it('shows the release of an applied request, also after a later one, and audits its approver', async () => {
+    await edit(2);
+    const request = await requestOf(release());
+    await approved(release);
+    await edit(3);
+    await approved(release);
+    expect(await approvals.get(bob, request)).toMatchObject({
+      state: 'used',
+      releases: [{ app: billing.app, namespace: billing.namespace, release: '2' }],
+      diffs: [{ changes: [{ path: 'version', before: 1, after: 2 }] }],
+    });
+    const [entry] = await center.activity.find(root, env, { actions: ['released'] }, 1);
+    expect(entry).toMatchObject({ editors: ['ann'], approvedBy: 'bob' });
+  });
+
+  it('names the approver of a rollout', async () => {
+    await edit(2);
+    expect(await approved(startRollout)).toMatchObject({ approvedBy: 'bob' });
+  });
+
+  it.for([
+    [{ bakeMs: 300_000, timeoutMs: 600_000 }, { bakeMs: 1, timeoutMs: 1_000 }, [300_000, 600_000]],
+    [{ bakeMs: 300_000 }, { timeoutMs: 120_000 }, [300_000, undefined]],
+    [undefined, { bakeMs: 1, timeoutMs: 1_000 }, [undefined, undefined]],
+    [{ bakeMs: 5_000, timeoutMs: 9_000 }, { bakeMs: 6_000, timeoutMs: 10_000 }, [6_000, 10_000]],
+  ] as const)(
+    'never shortens the approved policy %j when it is applied with %j',
+    async ([requested, own, times]) => {
+      const attempt = (policy: ReleasePolicy | undefined) =>
+        world.whileTimePasses(center.releases.release(ann, { env, documents: [billing], policy }));
+      await edit(2);
+      await approvals.decide(bob, await requestOf(attempt(requested)), 'approved');
+      const { policy } = await attempt(own);
+      expect([policy?.bakeMs, policy?.timeoutMs]).toEqual(times);
+    },
+  );
 });

@@ -28,6 +28,7 @@ import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
 import { type Write } from '../../platform/store/store-writer.js';
 import { Baselines } from '../verdict/baselines.js';
 import { ClearedFailures } from '../verdict/cleared-failures.js';
+import { withApprovedTimes } from './approved-policy.js';
 
 export interface PlannedPolicy {
   /** The policy's part of the release's transaction. */
@@ -60,6 +61,7 @@ export class ReleasePolicies {
     let policy = effectivePolicy(proposal, proposal.policy, hasDefault);
     const also: PlannedPolicy['also'] = async (numbers, clearance) => {
       policy = effectivePolicy(proposal, completedPolicy(proposal.policy, clearance.policy), hasDefault);
+      if (clearance.approval?.request !== undefined) policy = withApprovedTimes(policy, clearance.policy);
       const row = await this.rowOf(proposal, policy, replaced, numbers);
       const operations: Write[] = [
         op.put(openVerdictRoot + verdictPath(env, numbers), encodeVerdictRow(row)),

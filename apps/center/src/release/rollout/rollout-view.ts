@@ -43,6 +43,7 @@ export function rolloutView(
   const reason = end === undefined ? progress.pause : end.reason;
   return {
     ...{ id, env, plan, comment, by, startedAt },
+    ...(row.approval?.by !== undefined && { approvedBy: row.approval.by }),
     documents: row.documents
       .map(({ app, namespace, release, paths }, at) => {
         const content = frozen?.get(at);

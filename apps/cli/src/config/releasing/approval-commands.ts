@@ -1,8 +1,11 @@
 import {
+  type ApprovalDecision,
   type ApprovalRequest,
   type ApprovalReview,
   type ApprovalStep,
+  attemptsOf,
   CenterError,
+  decisionsOf,
   type EmergencyRestore,
   isFailedRolloutOf,
   type OutdatedCause,
@@ -259,13 +262,32 @@ function isRestore(result: object): result is RestoreOutcome {
 }
 
 function reviewLines(review: ApprovalReview): readonly string[] {
-  const { id, kind, env, state, requested, decided, editors, diffs, documents } = review;
+  const {
+    id,
+    kind,
+    env,
+    state,
+    requested,
+    editors,
+    diffs,
+    documents,
+    rejections = [],
+    releases = [],
+  } = review;
   return [
     `${state}  ${kind} of ${documents.map(refText).join(', ')} in '${env}', request ${id}`,
+    ...earlierAttemptLines(review),
     `requested by ${stepText(requested)}`,
     ...runLines(requested.by),
     ...(editors.length === 0 ? [] : [`edited by ${editors.join(', ')}`]),
-    ...(decided === undefined ? [] : [`decided by ${stepText(decided)}`]),
+    ...decisionsOf(review).map(decisionText),
+    ...rejections
+      .filter(({ request }) => request !== id)
+      .map(
+        (each) =>
+          `the same changes were rejected as a ${each.kind} in request ${each.request} by ${stepText(each)}`,
+      ),
+    ...releases.map((each) => `applied as release ${each.release} of ${refText(each)}`),
     ...termLines(review),
     ...diffs.flatMap(({ changes, settings, instances, ...name }) => [
       `${refText(name)}, for ${counted(instances, 'instance')}`,
@@ -281,6 +303,24 @@ function reviewLines(review: ApprovalReview): readonly string[] {
       ? [`  a request keeps only the first ${requestPreflightGroupsMax} results, rejections first`]
       : []),
   ];
+}
+
+/** Ends with the heading of the current attempt. A request with a single attempt has no such lines. */
+function earlierAttemptLines(request: ApprovalRequest): readonly string[] {
+  const { earlierAttempts } = request;
+  if (earlierAttempts === undefined) return [];
+  return [
+    ...earlierAttempts.flatMap(({ number, requested, decisions: steps, isApplied }) => [
+      `attempt ${number}${isApplied ? ', applied' : ''}`,
+      `  requested by ${stepText(requested)}`,
+      ...steps.map((decision) => `  ${decisionText(decision)}`),
+    ]),
+    `attempt ${attemptsOf(request).at(-1)!.number}`,
+  ];
+}
+
+function decisionText(decision: ApprovalDecision): string {
+  return `${decision.state} by ${stepText(decision)}`;
 }
 
 const secretChoiceTexts = { keep: 'keeps the current secrets', restore: 'restores its secrets' } as const;

@@ -74,6 +74,7 @@ export function statusLines(rollout: Rollout): readonly string[] {
   const others = rollout.endedAt === undefined ? selected - listed.length : 0;
   return [
     `rollout ${id} in '${env}' by ${by.name}: steps ${plan.steps.join(',')}, bake ${durationText(plan.bakeMs)}${labels.join('')}`,
+    ...(rollout.approvedBy === undefined ? [] : [`approved by ${visible(rollout.approvedBy)}`]),
     ...(rollout.expectErrors === undefined ? [] : [`expects errors: ${visible(rollout.expectErrors)}`]),
     ...documents.flatMap(documentLines),
     ...effectiveLines(rollout, Infinity),
