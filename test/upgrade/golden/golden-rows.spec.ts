@@ -1,4 +1,4 @@
-import { type CenterClient, type Instance } from '@conclave/center-api';
+import { attemptsOf, type CenterClient, type Instance } from '@conclave/center-api';
 import * as currentSdk from '@conclave/client';
 import { internal, type InternalConfigOptions } from '@conclave/client/internal';
 import { afterAll, beforeAll, describe, it, vi } from 'vitest';
@@ -239,6 +239,9 @@ describe.for(versionsSince('0.5.0'))(
         const { requests } = await root.approvals.list(protectedEnv);
         expect(requests).toMatchObject([{ id: record.approval, state: 'approved' }]);
         expect(await root.release(approvedRelease)).toMatchObject({ documents: [{ release: '1' }] });
+        const applied = await root.approvals.get(requests[0]);
+        expect(applied).toMatchObject({ state: 'used', releases: [{ release: '1' }] });
+        expect(attemptsOf(applied)).toMatchObject([{ number: 1, decisions: [{ state: 'approved' }] }]);
       });
 
       it('shows rejected messages in a verdict', async ({ expect }) => {
