@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { type NamespaceName, type ReleaseOutcome, type SavedSecrets } from '@conclave/center-api';
 import { type ConclaveClient, type ConfigOptions, type DocumentView } from '@conclave/client';
 import { fakeConclave } from '@conclave/client/testing';
+import { encodePolicyRow, policyKey } from '../catalogue/env-policy-row.js';
 import { AppKeyService } from '../editing/secret/app-key.service.js';
 import { DataKeyService } from '../editing/secret/data-key.service.js';
 import { SecretService } from '../editing/secret/secret.service.js';
@@ -32,8 +33,11 @@ export class SecretWorld {
   private time: Pick<TestCenterOptions, 'clock' | 'wall'> = { wall: () => 1_800_000_000_000 };
   private readonly closers: { close(): Promise<void> }[] = [];
 
-  static open(): Promise<SecretWorld> {
-    return SecretWorld.fill(new SecretWorld());
+  /** The center's jobs run in real time, so `prod` has no automatic rollback, which would race with the test. */
+  static async open(): Promise<SecretWorld> {
+    const world = await SecretWorld.fill(new SecretWorld());
+    await world.client.kv.put(policyKey('prod'), encodePolicyRow({ rollbackOptOut: true }));
+    return world;
   }
 
   /** The center's jobs and wall clock follow `conclave.advance`. */
