@@ -12,6 +12,8 @@ import { type KeyPair, TestAuthority } from '../e2e/grpc-interop/certificates.js
 import { hasProgram } from '../members/member-process.js';
 import { SignInStage } from './sign-in-stage.js';
 
+const deliveries = 20;
+
 /** Resolves with a port that terminates TLS in front of a local server. */
 async function withTls(pair: KeyPair, url: string): Promise<number> {
   const server = createServer(pair, (socket) => {
@@ -48,7 +50,9 @@ for (const [kind, flag] of [
       const { webhooks } = stage.root;
       await webhooks.create({ name: 'named', url: `https://localhost:${port}/` });
       await webhooks.create({ name: 'wrong', url: `https://127.0.0.1:${port}/` });
-      expect(await webhooks.test('named')).toMatchObject({ delivered: true });
+      // The receiver's part of the handshake races with the start of each request.
+      for (let sent = 0; sent < deliveries; sent++)
+        expect(await webhooks.test('named')).toMatchObject({ delivered: true });
       expect(proxy.requests.at(-1)).toEqual({
         target: `localhost:${port}`,
         authorization: `Basic ${btoa('ann:secret')}`,
@@ -59,6 +63,6 @@ for (const [kind, flag] of [
       proxy.status = 403;
       expect(await webhooks.test('named')).toMatchObject({ delivered: false, error: 'proxy-http-403' });
       await expect(stage.signIn('ann')).rejects.toThrow(/proxy-http-403.*proxy setting/);
-      expect(receiver.messages).toHaveLength(1);
+      expect(receiver.messages).toHaveLength(deliveries);
     },
   );

@@ -8,7 +8,8 @@ import {
 } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import { isIP, type LookupFunction, type Socket } from 'node:net';
-import { connect as connectTls } from 'node:tls';
+import { Duplex } from 'node:stream';
+import { connect as connectTls, type TLSSocket } from 'node:tls';
 import { isBlockedAddress } from './blocked-addresses.js';
 import { isProxied, proxyCredentialsOf, type ProxySettings } from './proxy-settings.js';
 
@@ -43,7 +44,7 @@ export class OutgoingRequests {
     });
   }
 
-  /** The global `fetch` cannot use a proxy in every supported version of Node. */
+  /** The global `fetch` takes its proxy only from the process's environment. */
   async fetch(url: string, init: RequestInit): Promise<Response> {
     if (this.proxyFor(new URL(url)) === undefined) return fetch(url, init);
     const request = new Request(url, { ...init, signal: null });
@@ -77,7 +78,7 @@ export class OutgoingRequests {
       `${await this.tunnelHostOf(url, signal)}:${url.port || defaultPort}`,
       signal,
     );
-    const socket = isHttps ? connectTls({ socket: tunnel, ...tlsNamesOf(url) }) : tunnel;
+    const socket = isHttps ? startTls(tunnel, url) : tunnel;
     return { defaultPort, createConnection: () => socket };
   }
 
@@ -144,6 +145,16 @@ function openTunnel(proxy: URL, target: string, signal: AbortSignal): Promise<So
     );
     request.end();
   });
+}
+
+/**
+ * Gives TLS the tunnel as a plain stream. Node.js resets a new request if its socket has unread bytes in the operating
+ * system, and a fast host's part of the handshake would count as such.
+ */
+function startTls(tunnel: Socket, url: URL): TLSSocket {
+  // @ts-expect-error Node.js accepts a pair of its own streams, which its type declarations omit.
+  const socket = Duplex.from({ readable: tunnel, writable: tunnel });
+  return connectTls({ socket, ...tlsNamesOf(url) });
 }
 
 function openerOf({ protocol }: URL): typeof httpsRequest {
