@@ -1,9 +1,10 @@
 import { Test } from '@nestjs/testing';
 import { BehaviorSubject, type Observable, of } from 'rxjs';
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { InvalidArgumentError } from './base/errors.js';
 import { createClient } from './client.js';
 import { internal } from './config/model/config-options.js';
+import { type Preloaded, setPreloaded } from './config/model/preloaded.js';
 import { ConclaveModule } from './nest/module/conclave.module.js';
 import { Connections } from './nest/module/connections.js';
 import { clientOptionsOf } from './nest/module/started-client.js';
@@ -34,6 +35,15 @@ describe('CONCLAVE_URL', () => {
     const given = { endpoints: ['127.0.0.1:3'], config: { app: 'shop', env: 'dev' } };
     expect(resolveOptions(given)).toEqual(given);
     expect(clientOptionsOf({ endpoints: given.endpoints, app: 'shop', env: 'dev' })).toEqual(given);
+  });
+
+  it("gives the preload's app key to a client that reports for the preload, also with explicit endpoints", () => {
+    const preloaded = { app: 'shop', env: 'prod', endpoints: ['http://127.0.0.1:1'], appKey: () => appKey };
+    setPreloaded({ ...preloaded, startupDocuments: () => [] } as unknown as Preloaded);
+    onTestFinished(() => setPreloaded(undefined));
+    const keyAt = (endpoint: string) =>
+      resolveOptions({ endpoints: [endpoint], config: { app: 'shop', env: 'prod' } }).config?.appKey;
+    expect([keyAt('127.0.0.1:1'), keyAt('127.0.0.1:3')]).toEqual([appKey, undefined]);
   });
 
   it('is overridden by each other option', () => {

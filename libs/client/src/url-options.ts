@@ -108,7 +108,10 @@ function configOf(given: GivenOptions['config'], url: ConnectionUrl | undefined)
   };
 }
 
-/** A client of the preload's app, environment and cluster shares its startup values and its report. */
+/**
+ * A client of the preload's app, environment and cluster shares its startup values and its report. It then reads the
+ * preloaded namespaces, so it needs their key even if explicit endpoints have disabled the URL.
+ */
 function withPreloaded(
   config: InternalConfigOptions | undefined,
   endpoints: ResolvedOptions['endpoints'],
@@ -120,5 +123,11 @@ function withPreloaded(
   const known = preloaded.endpoints.map(address);
   const isSameCluster =
     !Array.isArray(endpoints) || (endpoints as string[]).some((one) => known.includes(address(one)));
-  return isSameCluster ? { ...config, [internal]: { ...config[internal], preloaded } } : config;
+  if (!isSameCluster) return config;
+  const appKey = config.appKey ?? preloaded.appKey?.();
+  return {
+    ...config,
+    ...(appKey === undefined ? {} : { appKey }),
+    [internal]: { ...config[internal], preloaded },
+  };
 }

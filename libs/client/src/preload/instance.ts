@@ -11,6 +11,8 @@ import { type Documents, type Variables } from './variables.js';
 export interface InstanceContext {
   /** The value of CONCLAVE_SCHEMA. */
   readonly schema: string | undefined;
+  /** A function, so that printing the instance shows no key. */
+  readonly appKey: () => string | undefined;
   readonly rejections: Rejections;
   readonly loading?: Loading | undefined;
   /** Called when the application has closed its last client. */
@@ -66,6 +68,10 @@ export class PreloadedInstance implements Preloaded {
 
   noteRejection(name: string, view: DocumentView | undefined): void {
     this.context.rejections.note(name, view);
+  }
+
+  appKey(): string | undefined {
+    return this.context.appKey();
   }
 
   startupView(name: string): DocumentView | undefined {

@@ -38,6 +38,7 @@ async function start({ isPreload = false, allowsThreads = true } = {}) {
   const rejections = new Rejections(center.cache, []);
   const preloaded = new PreloadedInstance(variables, {
     schema: undefined,
+    appKey: () => undefined,
     rejections,
     loading,
     abandoned() {},

@@ -1,4 +1,4 @@
-import { type ConnectionUrl, variableNaming } from '@conclave/config-model';
+import { appKeyFor, type ConnectionUrl, variableNaming } from '@conclave/config-model';
 import { InvalidArgumentError, isConclaveError } from '../base/errors.js';
 import { type ClientWarning } from '../base/host.js';
 import { type CacheStore } from '../cache/cache-store.js';
@@ -54,7 +54,7 @@ export async function preload(facts: PreloadedProcess): Promise<void> {
   try {
     checkTestMode(processFacts());
     const url = urlOf(process.env);
-    if (url !== undefined) await load(variablesFor(url, facts), facts);
+    if (url !== undefined) await load(url, variablesFor(url, facts), facts);
     else if (needsUrl(processFacts()))
       throw new InvalidArgumentError(
         'CONCLAVE_URL is not set; set it, or set CONCLAVE_PRELOAD=off to start on local values',
@@ -76,7 +76,11 @@ function variablesFor(url: ConnectionUrl, { pm2 }: PreloadedProcess): Variables 
   return processVariables(plan, root, setting('CONCLAVE_SCHEMA'));
 }
 
-async function load(variables: Variables, { role, isInline }: PreloadedProcess): Promise<void> {
+async function load(
+  url: ConnectionUrl,
+  variables: Variables,
+  { role, isInline }: PreloadedProcess,
+): Promise<void> {
   const { app, env } = variables.plan;
   const { onWarning, printWarnings } = heldWarnings();
   const cache = fileCache({ onWarning });
@@ -93,6 +97,7 @@ async function load(variables: Variables, { role, isInline }: PreloadedProcess):
   };
   const instance = new PreloadedInstance(variables, {
     schema: setting('CONCLAVE_SCHEMA'),
+    appKey: () => appKeyFor(url, { app, env }),
     rejections,
     loading: role === 'instance' ? beginLoading() : undefined,
     abandoned: () => nodeRuntime.clock.setTimer(resumeMs, resume),

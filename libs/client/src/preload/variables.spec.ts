@@ -60,6 +60,7 @@ async function preload(
   const preloaded = new PreloadedInstance(variables, {
     rejections,
     schema: hasSchema ? 'schema.js' : undefined,
+    appKey: () => undefined,
     abandoned() {},
     close: () => void own.close(),
   });

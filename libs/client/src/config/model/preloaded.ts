@@ -58,6 +58,8 @@ export interface Preloaded {
   readonly isTool: boolean;
   /** Undefined in a tool. */
   readonly loading: Loading | undefined;
+  /** The app key in the preload's URL. The preload of 0.6.0 lacks this method. */
+  appKey?(): string | undefined;
   /** The document that the variables came from; undefined while the preload waits for it. */
   startupView(name: string): DocumentView | undefined;
   /** The releases behind that document, its own first. */

@@ -106,6 +106,7 @@ async function preload(center: FakeCenter, setup: Setup, logs: LogLines): Promis
   const preloaded = new PreloadedInstance(variables, {
     rejections,
     schema: hasSchema ? 'schema.js' : undefined,
+    appKey: () => undefined,
     abandoned() {},
     close() {},
   });
