@@ -6,6 +6,7 @@ import { person } from '../../apps/center/src/testing/test-center.js';
 import { Contract } from './contract.js';
 import { type Example, example, ns, requestOf } from './example.js';
 import { examples, story } from './examples.js';
+import { privateRejections, privateValue, rejectOwnValue, SharedBase } from './rejections.js';
 import { UserTable } from './saved-users.js';
 import { leaksIn, type Stage, type Step, stepMs, stepsOf } from './scenario.js';
 import { Team, teamNames } from './team.js';
@@ -143,6 +144,28 @@ function ownPart({ body }: Response): unknown {
     return isInstance ? { ...value, state: undefined } : value;
   });
 }
+
+describe('the reason for a rejection', () => {
+  const instances = 'GET /instances';
+
+  it.each(Object.entries(privateRejections))('is hidden when %s', async (_, { ownBases, cause }) => {
+    const shared = await SharedBase.open(await openWorld(), ownBases);
+    await cause(shared);
+    expect(await shared.routesShowing('root', `conflicts with ${privateValue}`)).toContain(instances);
+    expect(await shared.routesShowing('alpha', '"state":"rejected"')).toContain(instances);
+    expect(await shared.routesShowing('alpha', privateValue)).toEqual([]);
+  });
+
+  it('is shown if it can quote only your namespaces, unless the report does not list them', async () => {
+    const shared = await SharedBase.open(await openWorld());
+    const reason = 'conflicts with alpha-value';
+    await rejectOwnValue(shared);
+    expect(await shared.routesShowing('alpha', reason)).toContain(instances);
+    await shared.omitQuotedNamespaces();
+    expect(await shared.routesShowing('alpha', reason)).not.toContain(instances);
+    expect(await shared.routesShowing('root', reason)).toContain(instances);
+  });
+});
 
 describe('two teams', () => {
   it.each(seeds)(

@@ -38,6 +38,8 @@ export interface PreflightViolation {
   readonly message: string;
   /** False when the current release has the same violation. Only new violations block. */
   readonly isNew: boolean;
+  /** Set when the instance cannot decrypt a secret. `allowMissingKeys` overrides such a violation. */
+  readonly isDecryptionFailure?: true;
 }
 
 /**

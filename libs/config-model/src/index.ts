@@ -272,7 +272,6 @@ export {
 export { type ConfigTree, type ConfigValue, isTree, sameValue, setMember } from './value.js';
 export { atOnce } from './steps.js';
 export { rolloutOfRule, rolloutRulePrefix } from './gray/rollout-rule.js';
-export { isDecryptionFailure, jobInReason, siblingsInRejection } from './rows/reported-sentences.js';
 export { type InstanceHealth, isFailing } from './rows/instance-health.js';
 export {
   leastReassuring,

@@ -73,6 +73,8 @@ export interface Violation {
   readonly message: string;
   /** False when the current release has the same violation. */
   readonly isNew: boolean;
+  /** Set when the instance cannot decrypt a secret of the namespace. */
+  readonly isDecryptionFailure?: true;
 }
 
 /** A changed value, such as one that the instance would apply only at its next start. */
@@ -196,9 +198,14 @@ export function decodeVerdict(text: string): VerdictRow {
   const list = row.raw('violations');
   if (!Array.isArray(list)) throw row.wrong('violations', 'a list');
   const violations = (list as readonly ConfigValue[]).map((item): Violation => {
-    const { namespace, message, isNew } = isTree(item) ? item : {};
+    const { namespace, message, isNew, isDecryptionFailure } = isTree(item) ? item : {};
     if (typeof message !== 'string') throw row.wrong('violations', 'a list of objects with a message');
-    return { ...(typeof namespace === 'string' ? { namespace } : {}), message, isNew: isNew !== false };
+    return {
+      ...(typeof namespace === 'string' ? { namespace } : {}),
+      message,
+      isNew: isNew !== false,
+      ...(isDecryptionFailure === true && { isDecryptionFailure }),
+    };
   });
   const [restartKeys, uncheckedKeys] = [keysOf(row.raw('restartKeys')), keysOf(row.raw('uncheckedKeys'))];
   const startupKeys = keysOf(row.raw('startupKeys'));

@@ -1,5 +1,4 @@
 import { type ConfigValue, isTree } from '../value.js';
-import { jobInReason } from './reported-sentences.js';
 
 const states = ['healthy', 'unknown', 'failing', 'unhealthy'] as const;
 const jobNameMax = 300;
@@ -27,6 +26,6 @@ export function healthOf(value: ConfigValue | undefined): { readonly health?: In
   const { reason } = value;
   const state = states.find((known) => known === value['state']) ?? 'unknown';
   if (typeof reason !== 'string') return { health: { state } };
-  const job = typeof value['job'] === 'string' ? value['job'].slice(0, jobNameMax) : jobInReason(reason);
+  const job = typeof value['job'] === 'string' ? value['job'].slice(0, jobNameMax) : undefined;
   return { health: { state, reason, ...(job !== undefined && { job }) } };
 }

@@ -57,7 +57,12 @@ export interface AppliedRelease {
   readonly gray?: string;
   /** The reason of a rejection. In the state `applied`, it names the inherited values that are missing. */
   readonly error?: string;
-  /** Set when the error can come from a validator of all requested namespaces, and so quote any of them. */
+  /**
+   * The namespaces whose values the error can quote, as `app/namespace`. Without this list, as in the reports of SDK
+   * 0.6.0, the error can quote every namespace of the instance.
+   */
+  readonly quoted?: readonly string[];
+  /** Set when the error can come from a validator. A config center of 0.6.0 reads it instead of `quoted`. */
   readonly isSharedError?: true;
   /**
    * What the instance runs instead of a rejected release; the oldest one if its config classes differ. Absent
@@ -306,13 +311,14 @@ function releaseOf(name: string, { release, sha256, gray, error }: ConfigTree): 
 
 /** An unknown source or a malformed list is treated as absent. */
 function detailsOf(name: string, applied: ConfigTree): Partial<AppliedRelease> {
-  const { source, causes, overridden, running = null } = applied;
+  const { source, causes, quoted, overridden, running = null } = applied;
   return {
     ...(source === 'live' || source === 'cache' || source === 'pinned' ? { source } : {}),
     ...(applied['isSharedError'] === true ? { isSharedError: true } : {}),
     ...extendsOf(applied),
     ...(isTree(running) ? { running: { ...releaseOf(name, running), ...extendsOf(running) } } : {}),
     ...(isTexts(causes) ? { causes: causes.filter(isRef) } : {}),
+    ...(isTexts(quoted) && quoted.every(isRef) ? { quoted } : {}),
     ...(isTexts(overridden) ? { overridden } : {}),
     ...pathListsOf(applied, ['awaitsRestart', 'readAtStartup', 'changedSinceStartup']),
     ...sourcesOf(name, applied),

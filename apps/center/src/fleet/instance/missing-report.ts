@@ -50,6 +50,7 @@ export function boundedReport(row: InstanceRow): InstanceRow {
     const kept = { ...applied };
     // Who may read an error depends on the other namespaces, which may be left out.
     delete kept.error;
+    delete kept.quoted;
     namespaces.set(name, kept);
     if (!fits(bounded)) namespaces.delete(name);
   }

@@ -50,6 +50,15 @@ it.each<[string, () => unknown]>([
   expect(seen).not.toContain('private-value');
 });
 
+it("shows a rollout's reason that can quote a public namespace to a user without a role for it", async () => {
+  await world.rollOut({ steps: ['1'], manual: true }, { max: 'many' });
+  await world.conclave.advance('5s');
+  const bob = userWith('bob', 'config:viewer:prod/shop/limits');
+  expect(await world.any.rollouts.list(bob, 'prod')).toMatchObject([
+    { reason: { detail: expect.stringContaining('max must be a number') as string } },
+  ]);
+});
+
 it('reports a rejection whose message exceeds the size of a request', async () => {
   await rejecting(() =>
     Array.from({ length: 20_000 }, (_, at) => `hosts.${at}: ${'is invalid; '.repeat(10)}`),

@@ -1,10 +1,4 @@
-import {
-  ConfigModelError,
-  type InstanceRow,
-  type NamespaceRef,
-  parseRef,
-  siblingsInRejection,
-} from '@conclave/config-model';
+import { ConfigModelError, type InstanceRow, type NamespaceRef, parseRef } from '@conclave/config-model';
 import { canViewReleased, type RoleHolder } from '../../platform/namespace/sharing.js';
 import { type PublicRefs } from '../../platform/store/public-namespaces.js';
 
@@ -17,10 +11,17 @@ const messageMax = 2_000;
 
 /** The namespaces whose values the error of a requested namespace can quote. */
 export function messageSources({ namespaces }: InstanceRow, name: string): readonly string[] {
-  const { error = '', causes = [], isSharedError } = namespaces.get(name) ?? {};
-  const siblings = siblingsInRejection(error.slice(0, messageMax));
-  const own = isSharedError === true ? [...namespaces.keys()] : [name, ...siblings];
-  return [...new Set([...own, ...causes, ...own.flatMap((each) => namespaces.get(each)?.causes ?? [])])];
+  return [...new Set([name, ...(namespaces.get(name)?.quoted ?? allNames(namespaces))])];
+}
+
+/** The requested namespaces, with the bases of both the newest and the kept releases. */
+function allNames(namespaces: InstanceRow['namespaces']): readonly string[] {
+  return [...namespaces].flatMap(([name, { extends: bases, causes = [], running }]) => [
+    name,
+    ...causes,
+    ...(bases?.keys() ?? []),
+    ...(running?.extends?.keys() ?? []),
+  ]);
 }
 
 export function shownMessage(message: string, sources: readonly string[], canView: NamespaceFilter): string {
@@ -28,10 +29,10 @@ export function shownMessage(message: string, sources: readonly string[], canVie
 }
 
 /** Names come from reports, so a malformed one counts as hidden. */
-export function viewFilter(caller: RoleHolder, env: string, publics?: PublicRefs): NamespaceFilter {
+export function viewFilter(caller: RoleHolder, env: string, publics: PublicRefs): NamespaceFilter {
   return (name) => {
     const ref = refOf(name);
-    return ref !== undefined && canViewReleased(caller, { ...ref, env }, publics?.has(name) === true);
+    return ref !== undefined && canViewReleased(caller, { ...ref, env }, publics.has(name));
   };
 }
 

@@ -235,7 +235,7 @@ describe('fleet events', () => {
       return kv.put(jobRows.record.key(job.replace('APP', app)), record);
     };
     await ran('failed');
-    await report('pod', { health: { state: 'unhealthy', reason: "the job 'settle' threw Error" } });
+    await report('pod', { health: { state: 'unhealthy', reason: 'it has failed', job: 'settle' } });
     await wait();
     await end('pod', { stopping: true });
     await report(name, healthy).then(() => wait(60));

@@ -17,7 +17,6 @@ import { JobReader } from '../scheduled-jobs/job-reader.js';
 import { type AppFleet, AppFleets } from './app-fleet.js';
 import { type Departure, departures$ } from './departures.js';
 import { FleetEvents } from './fleet-events.js';
-import { blamedJob } from './health-changes.js';
 import { decodeState, emptyState, encodeState, type JournalState } from './journal-state.js';
 import { type Observation, observe } from './observation.js';
 import { withStartResults } from './start-results.js';
@@ -99,7 +98,7 @@ export class FleetJournal implements OnModuleInit {
     const { id, stored } = fleet;
     const key = stateKey(id);
     const state = stored === undefined ? emptyState : decodeState(key, stored.text, stored.modRevision);
-    const job = blamedJob(state.observed.health);
+    const job = state.observed.health.incident?.job;
     const isJobFailing = job !== undefined && (await this.schedules.isFailing(id, job));
     const [{ revision }, { changedAt }] = [this.fleets, fleet];
     // A center whose watch lags would undo what another one has recorded.

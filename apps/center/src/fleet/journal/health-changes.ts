@@ -1,4 +1,4 @@
-import { type InstanceRow, isFailing, jobInReason } from '@conclave/config-model';
+import { type InstanceRow, isFailing } from '@conclave/config-model';
 import { judgeAsReported, reportedDocuments } from '../instance/reported-releases.js';
 import { type Report } from '../instance/taken-releases.js';
 import { beginEvent, type Change, continues, extendEvent, isFull, textMax } from './event-series.js';
@@ -18,11 +18,6 @@ export function showsHealth(row: InstanceRow): boolean {
 }
 
 const isHealthy = ({ row }: Report): boolean => showsHealth(row);
-
-/** The job behind the open incident. A stored state of an earlier version has it only in the event's reason. */
-export function blamedJob({ incident, series }: HealthState): string | undefined {
-  return incident && (incident.job ?? jobInReason(series?.last.reason ?? ''));
-}
 
 /**
  * An instance whose health is unknown, as after a restart, keeps its previous health. A new process knows nothing of

@@ -9,7 +9,6 @@ import {
   type PreflightOptions,
   type PreflightViolation,
 } from '@conclave/center-api';
-import { isDecryptionFailure } from '@conclave/config-model';
 import { refOf } from '../../fleet/instance/report-messages.js';
 import { type RoleHolder } from '../../platform/namespace/sharing.js';
 import { type Proposal } from '../publishing/candidate.js';
@@ -124,7 +123,7 @@ export function obstacles(
 ): readonly PreflightGroup[] {
   const lacksOnlyKey = ({ violations }: PreflightGroup): boolean => {
     const added = violations.filter(({ isNew }) => isNew);
-    return added.length > 0 && added.every(({ message }) => isDecryptionFailure(message));
+    return added.length > 0 && added.every(({ isDecryptionFailure }) => isDecryptionFailure);
   };
   return groups.filter(
     (group) => isBlocking(group) && !(allowMissingKeys.trim() !== '' && lacksOnlyKey(group)),

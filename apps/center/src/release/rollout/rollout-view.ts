@@ -10,6 +10,7 @@ import { type ReaderReport } from '../../fleet/instance/instances.js';
 import { shownMessage, viewFilter } from '../../fleet/instance/report-messages.js';
 import { nameOf } from '../../fleet/processes/identity.js';
 import { type Principal } from '../../platform/access/principal.js';
+import { type PublicRefs } from '../../platform/store/public-namespaces.js';
 import { appView, findingView } from '../evidence/requests-view.js';
 import { effectOf } from './canary-work.js';
 import { ableToTest, additions, isEligible, stateOf } from './cohort.js';
@@ -28,6 +29,7 @@ export function canView(principal: Principal, { env, documents }: RolloutRow): b
 export function rolloutView(
   principal: Principal,
   row: RolloutRow,
+  publics: PublicRefs,
   readers: readonly Reader[],
   frozen?: ReadonlyMap<number, FrozenDraft>,
 ): Rollout {
@@ -51,7 +53,7 @@ export function rolloutView(
       .filter(({ app, namespace }) => principal.may('viewer', { env, app, namespace })),
     state: stateOfRollout(row),
     ...(end === undefined ? {} : { endedAt: end.at }),
-    ...(reason === undefined ? {} : { reason: visibleReason(principal, env, reason) }),
+    ...(reason === undefined ? {} : { reason: visibleReason(principal, env, publics, reason) }),
     ...(progress.hold === undefined ? {} : { hold: progress.hold }),
     step: progress.step,
     bakedMs: end?.state === 'promoted' ? plan.bakeMs : progress.bakedMs,
@@ -125,13 +127,14 @@ function stateOfRollout({ plan, progress, end }: RolloutRow): Rollout['state'] {
 function visibleReason(
   principal: Principal,
   env: string,
+  publics: PublicRefs,
   { sources = [], ...reason }: StoredReason,
 ): RolloutReason {
   const { app, code, detail } = reason;
   if (app !== undefined && !principal.may('viewer', { env, app })) return { code };
   return detail === undefined
     ? reason
-    : { ...reason, detail: shownMessage(detail, sources, viewFilter(principal, env)) };
+    : { ...reason, detail: shownMessage(detail, sources, viewFilter(principal, env, publics)) };
 }
 
 function named<T extends { readonly app: string }>(

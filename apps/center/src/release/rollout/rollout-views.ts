@@ -11,6 +11,7 @@ import {
   type StoredNamespace,
 } from '../../platform/namespace/stored-namespace.js';
 import { StoreClient } from '../../platform/runtime/runtime.js';
+import { PublicNamespaces } from '../../platform/store/public-namespaces.js';
 import { FrozenDrafts } from './frozen-drafts.js';
 import { KeptChanges } from './kept-changes.js';
 import { Readers } from './readers.js';
@@ -28,12 +29,14 @@ export class RolloutViews {
     private readonly frozen: FrozenDrafts,
     private readonly changes: Changes,
     private readonly kept: KeptChanges,
+    private readonly publics: PublicNamespaces,
   ) {}
 
   /** For lists, which leave out the values. */
   async summary(principal: Principal, row: RolloutRow): Promise<Rollout> {
     const reports = row.end === undefined ? await this.instances.readers(row.env, row.documents) : [];
-    return rolloutView(principal, row, new Readers(row).of(reports), await this.frozen.shown(row));
+    const publics = await this.publics.read();
+    return rolloutView(principal, row, publics, new Readers(row).of(reports), await this.frozen.shown(row));
   }
 
   /** An active rollout also shows its values, because no draft and no release has them. */

@@ -20,6 +20,7 @@ import { replanOnConflict } from '../../pipeline/publishing/release-request.js';
 import { type Principal } from '../../platform/access/principal.js';
 import { findByIdPrefix } from '../../platform/dto/id-prefix.js';
 import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
+import { PublicNamespaces } from '../../platform/store/public-namespaces.js';
 import { StoreWriter } from '../../platform/store/store-writer.js';
 import { planRelease } from '../direct/planned-release.js';
 import { FrozenDrafts } from './frozen-drafts.js';
@@ -57,6 +58,7 @@ export class RolloutService {
     private readonly instances: Instances,
     private readonly pipeline: ReleasePipeline,
     private readonly clock: CenterClock,
+    private readonly publics: PublicNamespaces,
   ) {}
 
   async list(principal: Principal, env: string): Promise<readonly Rollout[]> {
@@ -66,11 +68,12 @@ export class RolloutService {
       env,
       (row) => canView(principal, row) && (withFrozen.has(row.id) || this.isRecent(row)),
     );
+    const publics = await this.publics.read();
     return Promise.all(
       rows.map(async (row) =>
         row.end === undefined || withFrozen.has(row.id)
           ? this.views.summary(principal, row)
-          : rolloutView(principal, row, []),
+          : rolloutView(principal, row, publics, []),
       ),
     );
   }

@@ -17,6 +17,7 @@ import { type DocumentToRelease } from '../../pipeline/publishing/release-reques
 import { type Principal } from '../../platform/access/principal.js';
 import { StoreClient } from '../../platform/runtime/runtime.js';
 import { LiveRows, ofKind } from '../../platform/store/live-rows.js';
+import { PublicNamespaces } from '../../platform/store/public-namespaces.js';
 import { StoreWriter } from '../../platform/store/store-writer.js';
 import { planRelease } from '../direct/planned-release.js';
 import { TrialEndings } from './trial-endings.js';
@@ -38,6 +39,7 @@ export class TrialService {
     private readonly endings: TrialEndings,
     private readonly leases: TrialLeases,
     private readonly pipeline: ReleasePipeline,
+    private readonly publics: PublicNamespaces,
   ) {}
 
   /** The running trials. */
@@ -157,7 +159,8 @@ export class TrialService {
 
   private async shown(principal: Principal, env: string, id: string, row: TrialRow): Promise<Trial> {
     const { app, instance, drafts, by, startedAt, until } = row;
-    const taken = await this.instances.taken({ env, app, instance }, viewFilter(principal, env));
+    const canView = viewFilter(principal, env, await this.publics.read());
+    const taken = await this.instances.taken({ env, app, instance }, canView);
     const visible = [...drafts].filter(([name]) => principal.may('viewer', { env, ...parseRef(name) }));
     const documents = visible.map(([name, draft]): TriedDraft => {
       const ref = { ...parseRef(name), draft: draft.toString() };

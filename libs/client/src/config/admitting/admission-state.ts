@@ -31,6 +31,8 @@ export interface Update {
   readonly parts: DocumentLayers;
   readonly view?: DocumentView | undefined;
   readonly rejectionReason?: string | undefined;
+  /** The namespaces whose values that reason can quote, in addition to those of `parts`. */
+  readonly alsoQuoted?: readonly string[] | undefined;
 }
 
 /**
@@ -47,6 +49,8 @@ export class AdmissionState {
   passed: DocumentLayers | undefined;
   /** The reason why the decided inputs did not become `view`. */
   rejectionReason: string | undefined;
+  /** The namespaces whose values that reason can quote, in addition to those of the decided inputs. */
+  alsoQuoted: readonly string[] = [];
   /** The newest view that the validators have accepted. */
   view: DocumentView | undefined;
   classRejections: readonly ClassRejection[] = [];
@@ -71,6 +75,13 @@ export class AdmissionState {
     return this.isRejected
       ? this.rejectionFor(this.rejectionReason ?? reasonsOf(this.classRejections))
       : undefined;
+  }
+
+  /** The namespaces whose values the message of `rejection` or `failedStart` can quote. */
+  get quoted(): readonly string[] {
+    if (this.storeRejection !== undefined) return [this.name];
+    const validated = [this.decided, inputsOf(this.view)].flatMap(namespacesOf);
+    return [...new Set([this.name, ...validated, ...this.alsoQuoted])];
   }
 
   /** Set when the newest release in the store cannot be read, unless a pinned document replaces it. */
@@ -139,6 +150,19 @@ export class AdmissionState {
 }
 
 export type RequestedNamespace = Readonly<AdmissionState>;
+
+/** A namespace and the bases from which it has values. A message about its document can quote any of them. */
+export function namespacesOf(parts: DocumentLayers | undefined): readonly string[] {
+  return parts === undefined ? [] : [parts.name, ...parts.below.map(({ name }) => name)];
+}
+
+/** The bases whose newest release cannot be parsed. The reason, which their dependents repeat, can quote that release. */
+export function unparsedBases(
+  { bases }: TrackedNamespace,
+  find: (name: string) => TrackedNamespace | undefined,
+): readonly string[] {
+  return bases.filter((name) => find(name)?.live?.rejected !== undefined);
+}
 
 export function reasonsOf(rejections: readonly ClassRejection[]): string {
   return rejections.map(({ name, reason }) => `${name}: ${reason}`).join('; ');

@@ -195,10 +195,15 @@ async function findings(
   const made = new Map(affected.map((name) => [name, documentOrRejection(reader.partsWith(name, find))]));
   const found: Finding[] = [];
   let count = validators.checkCount;
-  for (const [namespace, { view, rejectionReason }] of made) {
+  for (const [namespace, document] of made) {
+    if (document.view === undefined) {
+      const { rejectionReason: message, isDecryptionFailure } = document;
+      count += 1;
+      found.push({ namespace, message, ...(isDecryptionFailure && { isDecryptionFailure }) });
+      continue;
+    }
     const classes = reader.requested(namespace)?.classes() ?? [];
-    const results =
-      view === undefined ? [[rejectionReason]] : classes.map((each) => violationsOf(each.evaluate(view)));
+    const results = classes.map((each) => violationsOf(each.evaluate(document.view)));
     count += results.length;
     found.push(...[...new Set(results.flat())].map((message) => ({ namespace, message })));
   }

@@ -3,6 +3,7 @@ import { type DocumentView } from '../model/document-view.js';
 import { type DocumentLayers, inputsOf, isSameInput, viewOf } from '../receiving/effective-document.js';
 import {
   type ClassRejection,
+  namespacesOf,
   type RegisteredClass,
   type RequestedNamespace,
   type Update,
@@ -39,7 +40,16 @@ export interface EvaluationContext {
   readonly returningWith: (update: Update, fallback: DocumentView) => ViewsByNamespace;
 }
 
-type Steps = Generator<Candidate, readonly Decision[], readonly string[]>;
+type Steps<Result = readonly Decision[]> = Generator<Candidate, Result, readonly string[]>;
+
+/** What the validators have found in a candidate. */
+interface Findings {
+  readonly violations: readonly string[];
+  /** The namespaces whose values the violations can quote. */
+  readonly quoted: readonly string[];
+}
+
+const noFindings: Findings = { violations: [], quoted: [] };
 
 type Kept = Pick<Decision, 'accepted' | 'values'>;
 
@@ -59,13 +69,19 @@ export function viewsAmong(
   return requested.flatMap((each) => replacements.get(each) ?? each.accepted ?? []);
 }
 
+function* validated(candidate: Candidate): Steps<Findings> {
+  const violations = yield candidate;
+  if (violations.length === 0) return noFindings;
+  return { violations, quoted: candidate.views().flatMap((view) => namespacesOf(inputsOf(view))) };
+}
+
 /** A process that has just started has no last good release in memory, so each fallback is a candidate in turn. */
 function* withFallbacks(decisions: readonly Decision[], context: EvaluationContext): Steps {
   const lacking = decisions.filter(
     ({ namespace, accepted }) => (accepted ?? namespace.accepted) === undefined,
   );
   const tried = new Set<string>();
-  let problems: readonly string[] = [];
+  let problems = noFindings;
   for (const source of context.fallbacks) {
     const found = viewsOf(lacking, ({ namespace }) => source(namespace));
     const identity = [...found.values()].map(identityOf).join();
@@ -80,15 +96,18 @@ function* withFallbacks(decisions: readonly Decision[], context: EvaluationConte
       const accepted = viewsOf(chosen, (one) => one.accepted);
       return viewsAmong(context.requested, new Map([...returning, ...accepted]));
     };
-    problems = yield { views, kind: 'fallback' };
-    if (problems.length === 0) return chosen;
+    problems = yield* validated({ views, kind: 'fallback' });
+    if (problems.violations.length === 0) return chosen;
   }
-  if (problems.length === 0) return decisions;
+  const { violations, quoted } = problems;
+  if (violations.length === 0) return decisions;
   const remedy = 'the cache has no valid release either, so roll back or release valid values';
   return decisions.map((one) => {
-    const { rejectionReason: reason = '' } = one;
-    const reasons = [reason, ...problems.filter((problem) => !reason.includes(problem)), remedy];
-    return lacking.includes(one) ? { ...one, rejectionReason: reasons.join('; ') } : one;
+    const { rejectionReason: reason = '', alsoQuoted = [] } = one;
+    const reasons = [reason, ...violations.filter((violation) => !reason.includes(violation)), remedy];
+    return lacking.includes(one)
+      ? { ...one, rejectionReason: reasons.join('; '), alsoQuoted: [...alsoQuoted, ...quoted] }
+      : one;
   });
 }
 
@@ -117,21 +136,22 @@ function* evaluateUpdates(updates: readonly Update[], { requested, fallbacks }: 
       kind: isCached ? 'cached' : 'release',
     };
   };
-  const violations = updates.some(({ view }) => view !== undefined) ? yield viewsWith(updates, 'view') : [];
-  const validated = violations.length === 0 ? updates : updates.map((one) => rejected(one, violations));
-  const decisions = decide(validated);
+  const hasView = updates.some(({ view }) => view !== undefined);
+  const findings = hasView ? yield* validated(viewsWith(updates, 'view')) : noFindings;
+  const checked = findings.violations.length === 0 ? updates : updates.map((one) => rejected(one, findings));
+  const decisions = decide(checked);
   if (decisions.every(({ accepted }) => accepted === undefined)) return decisions;
-  if (decisions.every(({ accepted }, at) => accepted === validated[at]?.view)) return decisions;
+  if (decisions.every(({ accepted }, at) => accepted === checked[at]?.view)) return decisions;
   // Validators compare namespaces, and have not seen the combination that would run.
-  let remaining = yield viewsWith(decisions, 'accepted');
-  if (remaining.length === 0) return decisions;
+  let remaining = yield* validated(viewsWith(decisions, 'accepted'));
+  if (remaining.violations.length === 0) return decisions;
   // An override that makes a kept release invalid must not reject the release of another namespace.
   const releases = decisions.map((one) =>
     isOnKeptRelease(one) ? { ...one, accepted: undefined, values: undefined } : one,
   );
   if (decisions.some(isOnKeptRelease) && releases.some(({ accepted }) => accepted !== undefined))
-    remaining = yield viewsWith(releases, 'accepted');
-  if (remaining.length === 0) return releases;
+    remaining = yield* validated(viewsWith(releases, 'accepted'));
+  if (remaining.violations.length === 0) return releases;
   return releases.map((one) => (one.accepted === undefined ? one : rejected(one, remaining)));
 }
 
@@ -163,8 +183,13 @@ export function isOverrideEdited(parts: DocumentLayers, earlier: DocumentLayers 
   return !isDeepStrictEqual([...(parts.override ?? [])], [...(earlier?.override ?? [])]);
 }
 
-function rejected({ namespace, parts, rejectionReason }: Update, violations: readonly string[]): Update {
-  return { namespace, parts, rejectionReason: rejectionReason ?? violations.join('; ') };
+function rejected(
+  { namespace, parts, rejectionReason, alsoQuoted }: Update,
+  { violations, quoted }: Findings,
+): Update {
+  return rejectionReason === undefined
+    ? { namespace, parts, rejectionReason: violations.join('; '), alsoQuoted: quoted }
+    : { namespace, parts, rejectionReason, alsoQuoted };
 }
 
 function decide(updates: readonly Update[]): readonly Decision[] {

@@ -15,6 +15,7 @@ import {
   reasonsOf,
   type RegisteredClass,
   type RequestedNamespace,
+  unparsedBases,
   type Update,
 } from './admission-state.js';
 import {
@@ -95,7 +96,8 @@ export class ReleaseAdmission {
     for (const parts of changed) {
       const state = this.states.get(parts.name)!;
       const { view, rejectionReason } = documentOrRejection(parts);
-      state.received = { namespace: state, parts, view, rejectionReason };
+      const alsoQuoted = view ? [] : unparsedBases(state.watch, this.context.find);
+      state.received = { namespace: state, parts, view, rejectionReason, alsoQuoted };
       state.isValidating = true;
     }
     this.close();
@@ -175,7 +177,8 @@ export class ReleaseAdmission {
         const rejectionReason = namespace.isRejected
           ? namespace.rejectionReason
           : togetherWith(name, reason, parts);
-        return [{ namespace, parts, rejectionReason, accepted, values }];
+        const alsoQuoted = namespace.isRejected ? namespace.alsoQuoted : rejected.quoted;
+        return [{ namespace, parts, rejectionReason, alsoQuoted, accepted, values }];
       },
     );
     if (decisions.some(({ values }) => values === undefined)) return false;
@@ -283,6 +286,7 @@ export class ReleaseAdmission {
       state.view = decision.view ?? (state.classRejections.length === 0 ? state.accepted : state.view);
       state.decided = decision.parts;
       state.rejectionReason = decision.rejectionReason;
+      state.alsoQuoted = decision.alsoQuoted ?? [];
       if (!state.isRejected) state.passed = decision.parts;
       if (state.view !== before.view) state.failedStart = undefined;
       if (state.view && (decision.view ?? state.view !== before.view)) views.set(state.name, state.view);

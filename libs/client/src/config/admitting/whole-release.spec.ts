@@ -53,8 +53,13 @@ describe('a release of several namespaces', () => {
     await release(center, { a: n(2), b: bad });
     expect(values()).toEqual([1, 1]);
     expect(await reported(center)).toMatchObject({
-      'shop/a': { state: 'rejected', release: 2n, error: expect.stringContaining('with shop/b') as string },
-      'shop/b': { state: 'rejected', release: 2n },
+      'shop/a': {
+        state: 'rejected',
+        release: 2n,
+        error: expect.stringContaining('with shop/b') as string,
+        quoted: ['shop/a', 'shop/b'],
+      },
+      'shop/b': { state: 'rejected', release: 2n, quoted: ['shop/b'] },
     });
     await release(center, { b: n('three') });
     expect(values()).toEqual([1, 1]);

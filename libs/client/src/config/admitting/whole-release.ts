@@ -10,7 +10,7 @@ import {
   viewOf,
 } from '../receiving/effective-document.js';
 import { type TrackedNamespace } from '../receiving/tracked-namespace.js';
-import { reasonsOf, type RequestedNamespace, type Update } from './admission-state.js';
+import { namespacesOf, reasonsOf, type RequestedNamespace, type Update } from './admission-state.js';
 import { convert } from './evaluation.js';
 
 type Document = DocumentLayers['below'][number];
@@ -21,12 +21,18 @@ export interface WholeReleaseContext {
   readonly fallback: (namespace: RequestedNamespace) => DocumentView | undefined;
 }
 
+interface Reason {
+  readonly message: string;
+  /** The namespaces whose values the message can quote. */
+  readonly quoted: readonly string[];
+}
+
 /** A namespace whose releases after the revision `from`, up to `to`, are not applied. */
 interface Gap {
   readonly name: string;
   readonly from: bigint;
   readonly to: bigint;
-  readonly reason: string;
+  readonly reason: Reason;
   /** False for a base that only waits, because its dependent is rejected for its own values. */
   readonly isCause: boolean;
 }
@@ -49,17 +55,22 @@ export function wholeReleases(
   )
     return updates;
   const rejections = new Map(
-    updates.map(({ namespace, view, rejectionReason }) => [
+    updates.map(({ namespace, parts, view, rejectionReason, alsoQuoted = [] }) => [
       namespace,
-      view ? classRejectionOf(namespace, view) : rejectionReason,
+      reasonOf(view ? classRejectionOf(namespace, view) : rejectionReason, [
+        ...namespacesOf(parts),
+        ...alsoQuoted,
+      ]),
     ]),
   );
   const gaps = asked.flatMap((namespace) => {
     const parts = updates.find((update) => update.namespace === namespace)?.parts ?? namespace.decided;
-    const reason = rejections.has(namespace) ? rejections.get(namespace) : namespace.rejection?.message;
+    const reason = rejections.has(namespace)
+      ? rejections.get(namespace)
+      : reasonOf(namespace.rejection?.message, namespace.quoted);
     return [...gapsOf(namespace, parts, reason), ...unreadable(namespace, parts, find)];
   });
-  const held = new Map<RequestedNamespace, string>();
+  const held = new Map<RequestedNamespace, Reason>();
   // A held update may contain a part of a second release, so this repeats until nothing is added.
   for (let count = -1; count !== held.size;) {
     count = held.size;
@@ -67,16 +78,17 @@ export function wholeReleases(
       const own = rejections.get(namespace);
       const gap = gapIn(gaps, changedSince(namespace.running, parts), own === undefined);
       if (gap === undefined) continue;
-      held.set(namespace, own ?? togetherWith(gap.name, gap.reason, parts));
+      held.set(namespace, own ?? heldBy(gap, parts));
       gaps.push(...gapsOf(namespace, parts, gap.reason));
     }
   }
   return updates.map((update) => {
     const { namespace, parts } = update;
     // A first view can wait only on a fallback that has other releases.
+    const reason = held.get(namespace);
     const isHeld =
-      held.has(namespace) && (namespace.view !== undefined || differs(fallback(namespace), parts));
-    return isHeld ? { namespace, parts, rejectionReason: held.get(namespace) } : update;
+      reason !== undefined && (namespace.view !== undefined || differs(fallback(namespace), parts));
+    return isHeld ? { namespace, parts, rejectionReason: reason.message, alsoQuoted: reason.quoted } : update;
   });
 }
 
@@ -104,6 +116,14 @@ export function togetherWith(name: string, reason: string, parts: DocumentLayers
   return `it ${isGrouped ? 'was released together' : 'shares a release'} with ${name}, which was rejected: ${reason}`;
 }
 
+function heldBy({ name, reason }: Gap, parts: DocumentLayers): Reason {
+  return { message: togetherWith(name, reason.message, parts), quoted: [name, ...reason.quoted] };
+}
+
+function reasonOf(message: string | undefined, quoted: readonly string[]): Reason | undefined {
+  return message === undefined ? undefined : { message, quoted };
+}
+
 function classRejectionOf(namespace: RequestedNamespace, view: DocumentView): string | undefined {
   return reasonsOf(convert(namespace, () => view).classRejections) || undefined;
 }
@@ -123,7 +143,7 @@ function gapIn(gaps: readonly Gap[], changes: readonly Document[], isValid: bool
 function gapsOf(
   namespace: RequestedNamespace,
   parts: DocumentLayers | undefined,
-  reason: string | undefined,
+  reason: Reason | undefined,
 ): Gap[] {
   if (reason === undefined || parts === undefined) return [];
   const { running } = namespace;
@@ -151,8 +171,7 @@ function unreadable(
   return [namespace.name, ...extendedNames(parts?.release)].flatMap((name) => {
     if (parts?.pinnedBases.has(name) === true) return [];
     const { rejected, release, revision: to = 0n } = find(name)?.live ?? {};
-    return rejected
-      ? { name, from: release?.modRevision ?? 0n, to, reason: rejected.message, isCause: true }
-      : [];
+    const reason = reasonOf(rejected?.message, [name]);
+    return reason ? { name, from: release?.modRevision ?? 0n, to, reason, isCause: true } : [];
   });
 }

@@ -97,15 +97,18 @@ export function documentOrRejection(
   parts: DocumentLayers,
 ):
   | { readonly view: DocumentView; readonly rejectionReason?: never }
-  | { readonly view?: never; readonly rejectionReason: string } {
+  | { readonly view?: never; readonly rejectionReason: string; readonly isDecryptionFailure?: true } {
   if (parts.unavailableReason !== undefined) return { rejectionReason: parts.unavailableReason };
   try {
     const view = effectiveDocument(parts);
     inputsByView.set(view, parts);
     return { view };
   } catch (error) {
-    if (error instanceof ConfigModelError) return { rejectionReason: error.message };
-    throw error;
+    if (!(error instanceof ConfigModelError)) throw error;
+    return {
+      rejectionReason: error.message,
+      ...(error.code === 'invalid-secret' && { isDecryptionFailure: true }),
+    };
   }
 }
 

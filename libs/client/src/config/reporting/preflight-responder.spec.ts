@@ -147,7 +147,7 @@ describe('the response to a check', () => {
     const { center } = await started({ secretKeys: {} });
     const verdict = await verdictOn(center, `password: "${sealed}"`);
     expect(verdict?.violations).toMatchObject([
-      { message: expect.stringContaining('cannot be decrypted') as string },
+      { message: expect.stringContaining('cannot be decrypted') as string, isDecryptionFailure: true },
     ]);
   });
 

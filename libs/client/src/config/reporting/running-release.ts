@@ -7,7 +7,7 @@ import {
   restartLimits,
   type RotatedPath,
 } from '@conclave/config-model';
-import { reasonsOf, type RequestedNamespace } from '../admitting/admission-state.js';
+import { reasonsOf, type RequestedNamespace, unparsedBases } from '../admitting/admission-state.js';
 import { type ConfigSource, type DocumentView } from '../model/document-view.js';
 import {
   type DocumentLayers,
@@ -72,7 +72,11 @@ export function runningRelease(
     // Every center shows release 0 as pending. Without the namespace, the instance would count as up to date.
     if (view === undefined)
       return namespace.isValidating ? { state: 'applied', ...identityOf(undefined) } : undefined;
-    const known = { ...identityOf(inputs?.release), ...details, ...problemsOf(namespace, details.extends) };
+    const known = {
+      ...identityOf(inputs?.release),
+      ...details,
+      ...problemsOf(namespace, details.extends, context.find),
+    };
     if (!view.exists) return { state: 'missing', ...known };
     const effectOf = (document: string): Pick<AppliedRelease, 'outcome' | 'rotated'> => {
       const rotated = context.rotated(document);
@@ -91,6 +95,7 @@ export function runningRelease(
     sha256,
     ...(gray === undefined ? {} : { gray }),
     error: shortened(error),
+    quoted: namespace.quoted,
     ...(context.hasValidators && namespace.rejectionReason !== undefined ? { isSharedError: true } : {}),
     ...details,
     ...causesOf(namespace),
@@ -160,7 +165,8 @@ function problemOf({ failure, live, keptNotice }: TrackedNamespace): string | un
 function problemsOf(
   { watch, source }: RequestedNamespace,
   bases: KeptRelease['extends'],
-): Pick<AppliedRelease, 'error'> {
+  find: ReleaseContext['find'],
+): Pick<AppliedRelease, 'error' | 'quoted'> {
   const incomplete = [...(bases ?? [])].flatMap(([name, { release, error }]) =>
     error === undefined
       ? []
@@ -168,7 +174,8 @@ function problemsOf(
   );
   const kept = source === 'server' && watch.keptNotice !== undefined ? [watch.keptNotice] : [];
   const problems = [...kept, ...incomplete];
-  return problems.length === 0 ? {} : { error: shortened(problems.join('; ')) };
+  if (problems.length === 0) return {};
+  return { error: shortened(problems.join('; ')), quoted: [watch.name, ...unparsedBases(watch, find)] };
 }
 
 /**
