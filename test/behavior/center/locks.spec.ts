@@ -7,7 +7,10 @@ const env = 'dev';
 const fixture = useFixture();
 const center = fixture.api;
 
-beforeAll(() => center.createEnv({ name: env }));
+beforeAll(async () => {
+  await center.createEnv({ name: env });
+  await center.createApp({ name: 'shop' });
+});
 
 function pod(instanceId: string, token?: string): ConclaveClient {
   const [username = '', secret = ''] = token?.split(':') ?? [];
@@ -56,8 +59,8 @@ describe('the CLI', () => {
       'dev has 3 matches; pass --env dev',
     );
     expect(await conclave('locks show nightly-2 --env stage')).toMatch(/^exit 2: .*pass --env dev/s);
-    expect(await fixture.run('locks show nightly --app shop --env stgae')).toMatch(
-      /pass --env dev.*warning: there is no environment 'stgae'/s,
+    expect(await conclave('locks show nightly --app shop --env stgae')).toMatch(
+      /^exit 2: .*pass --env dev.*there is no environment 'stgae'/s,
     );
     for (const group of ['locks', 'jobs'])
       expect(await conclave(`${group} list --env stgae`)).toMatch(/^exit 2: .*no environment 'stgae'/s);

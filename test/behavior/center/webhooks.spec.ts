@@ -32,6 +32,12 @@ describe.each(quickTargets)('webhook commands on %s', (kind) => {
     expect(await run('delete ci')).toContain('deleted');
   });
 
+  it('need a kind for a URL that may belong to a chat', async () => {
+    expect(
+      await run('add flow https://example.logic.azure.com/workflows/1/triggers/manual/paths/invoke', 2),
+    ).toContain('--kind teams or --kind generic');
+  });
+
   it('read the credentials of a chat bot from stdin, and explain its errors', async () => {
     const receiver = await WebhookReceiver.start();
     onTestFinished(() => receiver.close());

@@ -38,7 +38,7 @@ export async function findId(
   const query = { env: session.env, text: name };
   if (name === '' || (flags.app ?? flags.scope ?? flags.keyPrefix) !== undefined) {
     const id = idOf(session, folder, name, flags);
-    if (flags.scope !== 'global') await warnOfEnvironment(session, query, read);
+    if (flags.scope !== 'global') await checkEnvironment(session, query, read);
     return id;
   }
   const page = await readUpTo(searchedMax, query, read);
@@ -63,8 +63,8 @@ export async function findId(
   throw new CenterError({ code: 'not-found', reason: 'unknown-name', message });
 }
 
-/** A free lock leaves no trace, so in a wrong environment a held one would look free. Scripts rely on the exit code. */
-async function warnOfEnvironment(
+/** A free lock leaves no trace, so in a wrong environment a held one would look free. */
+async function checkEnvironment(
   session: ConfigSession,
   query: NameQuery,
   read: ReadPage<Named>,
@@ -72,8 +72,8 @@ async function warnOfEnvironment(
   try {
     await explainEmpty(session, query, await readUpTo(searchedMax, query, read), read);
   } catch (error) {
-    if (!(error instanceof CenterError)) throw error;
-    if (error.code === 'not-found') session.terminal.tell(`warning: ${error.message}`);
+    // The command's own request reports any other failure better.
+    if (!(error instanceof CenterError) || error.reason === 'unknown-name') throw error;
   }
 }
 

@@ -201,7 +201,6 @@ export class ConfiguredRun {
     const allowSuspending = onSignals(['SIGTSTP'], () => log('cannot suspend; press Ctrl+C to stop'));
     try {
       diagnostics.checkTokenEnv(this.plan.env, this.flags.user);
-      diagnostics.checkSchema(this.plan.checks);
       diagnostics.observe(client);
       await instance.follow();
       return await this.conclude(installation);

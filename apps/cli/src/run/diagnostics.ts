@@ -27,14 +27,6 @@ export class Diagnostics {
     );
   }
 
-  /** The preload is off under this command, so nothing would load the schema. */
-  checkSchema(checks: readonly string[]): void {
-    if (checks.length > 0 || !this.terminal.environment['CONCLAVE_SCHEMA']) return;
-    this.log(
-      "warning: CONCLAVE_SCHEMA is not used; pass --check 'node_modules/.bin/conclave-check --from-env'",
-    );
-  }
-
   observe(client: ConclaveClient): void {
     client.connection$.subscribe((state) => {
       if (state.kind === 'connected') this.cause = undefined;

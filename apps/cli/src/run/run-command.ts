@@ -35,10 +35,6 @@ export function addRunCommand(program: Command, define: DefineCommand): void {
     const namespaces = run.args.slice(0, -1 - words.length);
     if (!file)
       throw new UsageError('pass namespaces, then -- and the command: conclave run APP/NAMESPACE -- COMMAND');
-    if (run.opts<RunFlags>().restart && /(^|[\s/])conclave lock /.test([file, ...words].join(' ')))
-      terminal.tell(
-        'warning: waiting for the lock would count as a healthy start; use `conclave lock NAME -- conclave run …` instead',
-      );
     for (const flag of droppedFlags())
       terminal.tell(`warning: ${flag} has several values, and only the last one is used; pass it once`);
     // Help and the other commands do not wait for the SDK and the parsers to load.

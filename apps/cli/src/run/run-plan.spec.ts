@@ -50,6 +50,20 @@ describe('the command line of conclave run', () => {
     [{ file: ['a', './a'], format: ['json', 'yaml'] }, 'has two formats'],
   ])('rejects %j', ([flags, message]) => expect(() => plan(flags)).toThrow(message));
 
+  it('rejects a schema that no check would use', () => {
+    const withSchema = (flags: RunFlags) =>
+      planOf(['shop/web'], ['true'], flags, { CONCLAVE_SCHEMA: 'schema.js' });
+    expect(() => withSchema({ prefix: 'APP' })).toThrow('pass --check');
+    expect(withSchema({ prefix: 'APP', check: ['true'] }).checks).toEqual(['true']);
+  });
+
+  it('rejects restarts of a command that waits for a lock, but not of a script that takes one', () => {
+    const restarting = (...command: [string, ...string[]]) =>
+      planOf(['shop/web'], command, { prefix: 'APP', restart: true }, {});
+    expect(() => restarting('bin/conclave', 'lock', 'job', '--', 'true')).toThrow('healthy start');
+    expect(restarting('sh', '-c', 'conclave lock job -- ./migrate && ./serve').restarts).toBe(true);
+  });
+
   it('rejects a namespace without an app', () => {
     expect(() => plan({ prefix: 'APP' }, 'web')).toThrow(UsageError);
   });

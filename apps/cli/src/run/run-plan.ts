@@ -52,6 +52,7 @@ export function planOf(
   const plan = asUsage(() => processPlanOf('run', { url, given, environment, read: filesIn('.') }));
   const { env, variables, varsFile } = plan;
   checkFlags(flags, plan);
+  checkSafeguards(command, flags, environment);
   const { signal, check: checks = [], health: healthChecks = [], restart: restarts = false } = flags;
   const files = plannedFiles(flags);
   const paths = files.map(({ path }) => path);
@@ -98,6 +99,24 @@ function checkFlags(flags: RunFlags, { variables }: ProcessPlan): void {
     throw new UsageError('--signal needs --file; variables change only with --restart');
   if (file === undefined && flags.format !== undefined) throw new UsageError('--format needs --file');
   if (!flags.restart && flags.stagger !== undefined) throw new UsageError('--stagger needs --restart');
+}
+
+/** Rejects a command line with which a bad release would pass a check that the user relies on. */
+function checkSafeguards(
+  command: Launch['command'],
+  { check = [], restart }: RunFlags,
+  environment: Terminal['environment'],
+): void {
+  // The preload is off under this command, so nothing else would load the schema.
+  if (check.length === 0 && environment['CONCLAVE_SCHEMA'])
+    throw new UsageError(
+      "CONCLAVE_SCHEMA is set, but nothing would check a release against it; pass --check 'node_modules/.bin/conclave-check --from-env', or unset the variable",
+    );
+  // A script that takes a lock for one step, such as a migration, is fine.
+  if (restart && /^(npx )?(\S*\/)?conclave lock /.test(command.join(' ')))
+    throw new UsageError(
+      'with --restart, waiting for the lock would count as a healthy start; use `conclave lock NAME -- conclave run …` instead',
+    );
 }
 
 function asUsage<T>(parse: () => T): T {

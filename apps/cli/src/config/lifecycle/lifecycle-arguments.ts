@@ -18,7 +18,7 @@ import { type ConfigSession } from '../base/session.js';
 type Make = <Arguments extends readonly unknown[]>(
   name: string,
   text: string,
-  run: (session: ConfigSession, ...words: Arguments) => Promise<void>,
+  run: (session: ConfigSession, ...words: Arguments) => Promise<number | void>,
   group: Command,
 ) => Command;
 type Kind = CatalogueObject['kind'];

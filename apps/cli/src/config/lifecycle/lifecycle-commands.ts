@@ -13,10 +13,10 @@ import {
   refText,
   tombstoneKey,
 } from '@conclave/config-model';
-import { UsageError } from '../../exit-codes.js';
+import { exitCodes, UsageError } from '../../exit-codes.js';
 import { tableLines } from '../../table.js';
 import { counted } from '../base/changes.js';
-import { requireEnv } from '../base/known-names.js';
+import { requireApp, requireEnv } from '../base/known-names.js';
 import { noteProductionMark } from '../base/production-notice.js';
 import { type ConfigSession } from '../base/session.js';
 import { sharedHistoryNotice } from './sharing-notice.js';
@@ -80,6 +80,8 @@ export async function listApps(session: ConfigSession): Promise<void> {
 export async function listNamespaces(session: ConfigSession, app: string | undefined): Promise<void> {
   await requireEnv(session, session.env);
   const found = await session.center.namespaces(session.env, app);
+  // The list of apps omits another team's app, whose public namespaces the user can still list.
+  if (found.length === 0) await requireApp(session, app);
   const rows = found.map((each) => [
     refText(each),
     each.format,
@@ -177,7 +179,7 @@ export const clone =
     name: string,
     newName: string,
     { description, production }: Settings,
-  ): Promise<void> => {
+  ): Promise<number> => {
     const target = objectOf(kind, newName);
     const names =
       target.kind === 'namespace' ? { name: target.namespace, app: target.app } : { name: newName };
@@ -197,6 +199,8 @@ export const clone =
     ]);
     if (kind === 'env')
       noteProductionMark(session, { name: newName, isProduction: production ?? isProductionName(newName) });
+    const isIncomplete = result.warnings.some((warning) => warning.kind === 'not-copied');
+    return isIncomplete ? exitCodes.failed : exitCodes.done;
   };
 
 function warningText({ kind, base }: CloneWarning): string {

@@ -9,6 +9,7 @@ import {
   webhookKinds,
 } from '@conclave/center-api';
 import { type Command, Option } from 'commander';
+import { UsageError } from '../../exit-codes.js';
 import { tableLines, visible } from '../../table.js';
 import { type MakeCommand } from '../base/define-command.js';
 import { type ConfigSession } from '../base/session.js';
@@ -62,6 +63,10 @@ async function add(
 ): Promise<void> {
   const credentials = await readWebhookCredentials(session.terminal, url, flags);
   const service = chatServiceOf(credentials.url);
+  if (kind === undefined && service?.isCertain === false)
+    throw new UsageError(
+      `this URL may belong to a ${service.kind} chat, which cannot show generic messages; nothing was changed; pass --kind ${service.kind} or --kind generic`,
+    );
   const created = await session.center.webhooks.create({
     name,
     kind,
@@ -80,8 +85,6 @@ async function add(
           `webhook ${name} created for ${created.kind}; send a test message: conclave config webhook test ${name}`,
         ],
   );
-  if (kind === undefined && created.secret !== '' && service !== undefined)
-    warnAboutKind(session, name, service.kind);
 }
 
 function warnAboutKind({ terminal }: ConfigSession, name: string, suggested: WebhookKind): void {
