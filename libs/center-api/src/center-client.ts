@@ -349,10 +349,10 @@ export class CenterClient {
   appTokens(): Promise<readonly AppToken[]> {
     return this.get('/tokens');
   }
-  createAppToken({ app, env, rights, namespaces }: CreateAppToken): Promise<NewAppToken> {
+  createAppToken({ app, env, rights, namespaces, allowUnknown }: CreateAppToken): Promise<NewAppToken> {
     // Proposed rights also say what they are used for.
     const keys = rights.map(({ key, isPrefix, access }) => ({ key, isPrefix, access }));
-    return this.send('POST', '/tokens', { app, env, rights: keys, namespaces });
+    return this.send('POST', '/tokens', { app, env, rights: keys, namespaces, allowUnknown });
   }
   /** Revokes an app token. Clients that use it lose access. */
   async deleteAppToken(name: string): Promise<void> {

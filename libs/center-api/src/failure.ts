@@ -22,7 +22,7 @@ export type FailureReason =
   | 'nothing-to-release'
   /** Some namespaces of the release have changed and others have not. None was released. */
   | 'partly-unchanged'
-  /** The environment or a namespace of the release does not exist. */
+  /** The environment, app or namespace of a release, a role or a token does not exist. */
   | 'unknown-name'
   /** The rollback includes the first release of a namespace. */
   | 'no-earlier-release'

@@ -1,3 +1,5 @@
+import { type UnknownNames } from './users.js';
+
 /** A permission for one key of the store, or for all keys with that prefix. */
 export interface KeyRight {
   readonly key: string;
@@ -46,7 +48,7 @@ export interface AppToken {
   readonly needsUpgrade?: boolean;
 }
 
-export interface CreateAppToken {
+export interface CreateAppToken extends UnknownNames {
   readonly app: string;
   readonly env: string;
   /** Permissions in addition to those that every token has. Only root can request any. */

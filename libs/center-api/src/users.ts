@@ -46,7 +46,13 @@ export interface User {
   readonly person?: Person;
 }
 
-export interface CreateUser {
+/** A role or a token for an environment or app that does not exist is rejected with the reason `unknown-name`. */
+export interface UnknownNames {
+  /** Accepts an environment or app that does not exist yet. Default: false. */
+  readonly allowUnknown?: boolean | undefined;
+}
+
+export interface CreateUser extends UnknownNames {
   readonly name: string;
   /** At most 72 bytes in UTF-8. */
   readonly password: string;
@@ -54,7 +60,7 @@ export interface CreateUser {
   readonly roles?: readonly string[];
 }
 
-export interface GrantRole {
+export interface GrantRole extends UnknownNames {
   /** `root`, `config:ROLE:ENV/APP/NAMESPACE` or `keys:readwrite:PREFIX`. The role is created if necessary. */
   readonly role: string;
 }
@@ -98,8 +104,8 @@ export class UsersClient {
     return this.http.send('DELETE', `${pathOf(name)}/block`, {});
   }
   /** Granting a role that the user already has changes nothing. A group exists once a member of it has signed in. */
-  grantRole(name: string, role: string): Promise<User> {
-    return this.http.send('POST', `${pathOf(name)}/roles`, { role });
+  grantRole(name: string, role: string, { allowUnknown }: UnknownNames = {}): Promise<User> {
+    return this.http.send('POST', `${pathOf(name)}/roles`, { role, allowUnknown });
   }
   revokeRole(name: string, role: string): Promise<User> {
     return this.http.send('DELETE', `${pathOf(name)}/roles`, { role });

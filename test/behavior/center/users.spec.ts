@@ -120,6 +120,34 @@ describe.each([
         await expect(users.resetPassword('center', 'x')).rejects.toThrow('restart the center');
     });
 
+    it('rejects a role or a token for an unknown environment or app, unless the request allows it', async () => {
+      const root = as('root');
+      const unknown = { code: 'not-found', reason: 'unknown-name' };
+      await root.users.create({ name: 'early', password });
+      const before = [await root.users.list(), await root.appTokens()];
+      for (const [env, app] of [
+        ['PROD', 'shop'],
+        ['prod', 'shpo'],
+      ] as const) {
+        const role = `config:viewer:${env}/${app}/*`;
+        await expect(root.users.grantRole('early', role)).rejects.toMatchObject(unknown);
+        await expect(root.users.create({ name: 'x', password, roles: [editor, role] })).rejects.toMatchObject(
+          unknown,
+        );
+        await expect(root.createAppToken({ env, app, rights: [] })).rejects.toMatchObject(unknown);
+      }
+      expect([await root.users.list(), await root.appTokens()]).toEqual(before);
+      const [role, allowUnknown] = ['config:viewer:test/later/*', true];
+      expect(await root.users.grantRole('early', role, { allowUnknown })).toMatchObject({ roles: [role] });
+      await root.users.delete('early');
+      expect(await root.users.create({ name: 'early', password, roles: [role], allowUnknown })).toMatchObject(
+        { roles: [role] },
+      );
+      await root.users.delete('early');
+      const { name } = await root.createAppToken({ env: 'test', app: 'later', rights: [], allowUnknown });
+      await root.deleteAppToken(name);
+    });
+
     it('rejects bad input before it changes anything', async () => {
       const { users } = as('root');
       const before = await users.list();
@@ -206,7 +234,10 @@ describe.each([
         };
         expect(await user('root', 'add cleo editor:prod/shop', `${password}\n`)).toBe(`cleo\n  ${editor}\n`);
         expect(await user('cleo', 'list')).toContain('the role admin for an app');
-        expect(await user('root', 'grant cleo viewer:*/商店')).toContain(
+        expect(await user('root', 'grant cleo viewer:PROD/shop')).toMatch(
+          /^there is no environment 'PROD' \(existing: prod\); nothing was changed; .*: --allow-unknown\n$/,
+        );
+        expect(await user('root', 'grant cleo viewer:*/商店 --allow-unknown')).toContain(
           'config:viewer:*/%E5%95%86%E5%BA%97/*',
         );
         expect(await user('root', 'revoke cleo viewer:*/商店')).toBe(`cleo\n  ${editor}\n`);

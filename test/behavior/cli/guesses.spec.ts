@@ -80,6 +80,28 @@ describe('--json', () => {
   });
 });
 
+describe('a misspelled app', () => {
+  it('is an error in a list of namespaces', async () => {
+    expect(await cli('config namespace list shpo --env prod')).toEqual([
+      2,
+      '',
+      expect.stringContaining("no app 'shpo'"),
+    ]);
+    await center.createApp({ name: 'empty' });
+    expect((await cli('config namespace list empty --env prod'))[0]).toBe(0);
+  });
+
+  it('gets no token, unless --create adds the app and its environment', async () => {
+    const unknown = expect.stringMatching(/no app 'shpo' .*nothing was changed.*: --create\n$/) as string;
+    expect(await cli('tokens create shpo --env prod --url')).toEqual([2, '', unknown]);
+    expect((await cli('tokens create mail --env lab --create --prefix APP'))[0]).toBe(2);
+    expect(await center.appTokens()).toEqual([]);
+    expect((await center.apps()).map(({ name }) => name)).not.toContain('mail');
+    const [code, url] = await cli('tokens create mail --env lab --create --url');
+    expect([code, url]).toEqual([0, expect.stringMatching(/token=mail@lab.*&key=/)]);
+  });
+});
+
 describe('the environment', () => {
   it('is named with its origin', async () => {
     const named = await cli('config get shop/main retries --draft', { CONCLAVE_ENV: 'prod' });

@@ -22,6 +22,10 @@ import { LastResults } from '../platform/store/last-results.js';
 import { type LiveRow, LiveRows, ofKind } from '../platform/store/live-rows.js';
 import { type Deletions, Tombstones } from '../platform/store/tombstones.js';
 
+type EnvOrApp = Exclude<CatalogueObject, { readonly kind: 'namespace' }>;
+
+const kindNames = { env: 'environment', app: 'app' } as const;
+
 /**
  * Lists apps, environments and namespaces, except deleted ones. They need not be declared: all names in the store
  * are listed, so that configuration which other programs wrote is visible. An undeclared name exists for a caller
@@ -85,18 +89,46 @@ export class Catalogue {
    * @throws CenterError `not-found` (rejects) that lists the names which the caller can view, or says how to restore.
    */
   async require(object: CatalogueObject, viewer: Principal): Promise<void> {
-    await checkNotDeleted(this.client, [object]);
-    if ((await this.client.kv.get(objectKey(object))) !== null) return;
+    if (await this.isDeclared(object)) return;
     if (object.kind === 'namespace') return void (await this.undeclaredFormat(object));
-    const existing = object.kind === 'env' ? await this.envs(viewer) : await this.apps(viewer);
+    const existing = await this.namesLike(object, viewer);
     const name = objectName(object);
-    if (existing.some((each) => each.name === name)) return;
+    if (existing.includes(name)) return;
     const mayCreate = viewer.may('admin', {
       env: '*',
       app: object.kind === 'env' ? '*' : name,
       namespace: '*',
     });
-    throw missing(object.kind === 'env' ? 'environment' : 'app', name, existing, mayCreate);
+    const next = mayCreate ? 'create it first' : 'check the name';
+    const remedy = isName(name) ? next : 'names consist of a-z, 0-9, . _ and -';
+    throw new CenterError({
+      code: 'not-found',
+      message: `${missingText(object, existing)}; ${remedy}`,
+      field: kindNames[object.kind],
+    });
+  }
+
+  /**
+   * Checks the names in a role or a token, which would give no access if they were misspelled. Authorize the caller first.
+   *
+   * @throws CenterError `not-found` (rejects) with the reason `unknown-name` or `deleted`.
+   */
+  async requireKnown(
+    { env, app }: Pick<Place, 'env' | 'app'>,
+    viewer: Principal,
+    remedy: string,
+  ): Promise<void> {
+    const objects: readonly EnvOrApp[] = [
+      ...(env === undefined ? [] : [{ kind: 'env', env } as const]),
+      ...(app === undefined ? [] : [{ kind: 'app', app } as const]),
+    ];
+    for (const object of objects) {
+      if (await this.isDeclared(object)) continue;
+      const existing = await this.namesLike(object, viewer);
+      if (existing.includes(objectName(object))) continue;
+      const message = `${missingText(object, existing)}; nothing was changed; check the name, or ${remedy}`;
+      throw new CenterError({ code: 'not-found', reason: 'unknown-name', message });
+    }
   }
 
   /** @throws CenterError `not-found` (rejects) when the namespace has neither a release nor a draft. */
@@ -108,6 +140,18 @@ export class Catalogue {
     const found = rows.find(({ key }) => isWithin({ kind: 'namespace', app, namespace }, key.id));
     if (found !== undefined) return found.row.format;
     throw new CenterError({ code: 'not-found', message: `there is no namespace '${app}/${namespace}'` });
+  }
+
+  /** @throws CenterError `not-found` (rejects) for a deleted object. */
+  private async isDeclared(object: CatalogueObject): Promise<boolean> {
+    await checkNotDeleted(this.client, [object]);
+    return (await this.client.kv.get(objectKey(object))) !== null;
+  }
+
+  /** The names of the same kind that the caller can view. */
+  private async namesLike({ kind }: EnvOrApp, viewer: Principal): Promise<readonly string[]> {
+    const existing = kind === 'env' ? await this.envs(viewer) : await this.apps(viewer);
+    return existing.map(({ name }) => name);
   }
 
   private catalogue(): Promise<readonly LiveRow[]> {
@@ -206,19 +250,7 @@ function undeclaredSummary(
   return { app, namespace, format, isPublic: false, isDeclared: false, draftChanges: 0 };
 }
 
-function missing(
-  what: string,
-  name: string,
-  there: readonly { readonly name: string }[],
-  mayCreate: boolean,
-): CenterError {
-  const names = there.map((each) => each.name);
-  const known = names.length === 0 ? 'none exists yet' : `existing: ${names.slice(0, 20).join(', ')}`;
-  const next = mayCreate ? 'create it first' : 'check the name';
-  const remedy = isName(name) ? next : 'names consist of a-z, 0-9, . _ and -';
-  return new CenterError({
-    code: 'not-found',
-    message: `there is no ${what} '${name}' (${known}); ${remedy}`,
-    field: what,
-  });
+function missingText(object: EnvOrApp, existing: readonly string[]): string {
+  const known = existing.length === 0 ? 'none exists yet' : `existing: ${existing.slice(0, 20).join(', ')}`;
+  return `there is no ${kindNames[object.kind]} '${objectName(object)}' (${known})`;
 }

@@ -84,6 +84,7 @@ function addTokenCommands(make: MakeCommand): void {
   make('list', 'list the app tokens of all environments', listTokens);
   make('create', 'create an app token and print its secret once', createToken)
     .argument('<app>', 'app name')
+    .option('--create', 'create the environment and the app if they do not exist')
     .option('--proposed', 'also grant the permissions proposed from what the app uses; needs root')
     .option('--grant <prefix...>', 'also grant read and write permission for these key prefixes; needs root')
     .option('--url', 'print a CONCLAVE_URL with the token, endpoints, CA and app key; this is audited')

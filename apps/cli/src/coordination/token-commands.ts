@@ -1,12 +1,15 @@
 import { type CreateAppToken, type KeyRight, type NewAppToken } from '@conclave/center-api';
+import { ExistingNames } from '@conclave/center-api/archive';
 import { encodeSegment } from '@conclave/config-model';
-import { requireEnv } from '../config/base/known-names.js';
+import { requireEnv, suggestFlag } from '../config/base/known-names.js';
+import { noteProductionMark } from '../config/base/production-notice.js';
 import { type ConfigSession } from '../config/base/session.js';
 import { UsageError } from '../exit-codes.js';
 import { tableLines } from '../table.js';
-import { prepareUrl, type UrlFlags } from './token-url.js';
+import { prepareUrl, urlChoices, type UrlFlags } from './token-url.js';
 
 interface CreateFlags extends UrlFlags {
+  readonly create?: boolean;
   readonly proposed?: boolean;
   readonly grant?: readonly string[];
 }
@@ -31,18 +34,23 @@ export async function listTokens(session: ConfigSession): Promise<void> {
 export async function createToken(
   session: ConfigSession,
   app: string,
-  { proposed = false, grant = [], ...flags }: CreateFlags,
+  { create = false, proposed = false, grant = [], ...flags }: CreateFlags,
 ): Promise<void> {
   const { center, env, terminal } = session;
   // An unset shell variable would otherwise grant every key.
   if (grant.includes(''))
     throw new UsageError('--grant: the prefix is empty; no token was created; pass a prefix, such as shop/');
-  await requireEnv(session, env);
+  const choices = urlChoices(session, app, flags);
+  if (!create) await requireEnv(session, env);
   const { needsLogin, isAdministrator } = await center.session();
   const isDelegated = needsLogin && isAdministrator !== true;
   if (isDelegated && grant.length > 0)
     throw new Error('--grant requires the root role; no token was created; omit it for a standard token');
-  const urlOf = await prepareUrl(session, app, flags);
+  if (create) {
+    const names = await ExistingNames.read(center);
+    await names.makeApp({ env, app }, {}, (created) => noteProductionMark(session, created));
+  }
+  const urlOf = choices && (await prepareUrl(session, app, choices));
   const used = proposed || isDelegated ? (await center.appRights(env, app)).used : [];
   const rights: readonly KeyRight[] = [
     ...(isDelegated ? [] : used),
@@ -71,7 +79,7 @@ function createReading(
 ): Promise<NewAppToken> {
   const own = [token.app, encodeSegment(token.app, 'app')];
   const namespaces = names.filter((name) => name.includes('/') && !own.includes(name.split('/')[0]!));
-  return center.createAppToken({ ...token, namespaces });
+  return center.createAppToken({ ...token, namespaces }).catch(suggestFlag('--create'));
 }
 
 function permissionText({ access, key, isPrefix }: KeyRight): string {

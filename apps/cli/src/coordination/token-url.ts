@@ -12,33 +12,26 @@ export interface UrlFlags {
   readonly varsFile?: string;
 }
 
+type UrlChoices = Pick<TokenUrlOptions, 'endpoints' | 'namespaces' | 'prefix' | 'vars' | 'varsFile'>;
+
 /**
  * Does everything for `--url` that can fail, because the secret of a token is lost if an error follows its creation.
- * Returns the function that completes the URL, or undefined without `--url`.
+ * Returns the function that completes the URL.
  *
- * @throws UsageError, CenterError
+ * @throws CenterError
  */
 export async function prepareUrl(
   { center, env, terminal, url: centerUrl, tls }: ConfigSession,
   app: string,
-  flags: UrlFlags,
-): Promise<((created: NewAppToken) => string) | undefined> {
-  if (flags.url !== true) {
-    const stray = (['endpoints', 'namespaces', 'prefix', 'vars', 'varsFile'] as const).find(
-      (name) => name in flags,
-    );
-    if (stray !== undefined)
-      throw new UsageError(`--${stray.replace('File', '-file')} needs --url; no token was created`);
-    return undefined;
-  }
-  const choices = checkedChoices(app, flags, new URL(centerUrl).protocol);
+  choices: UrlChoices,
+): Promise<(created: NewAppToken) => string> {
   const key = await revealKeyForUrl(center, { env, app });
   const ca = certificatesIn(tls?.ca?.toString() ?? '');
   return (created) => {
     const { url, isCaMissing, mayBeUnreachable } = tokenUrl(created, { ...choices, centerUrl, key, ca });
     if (key === undefined)
       terminal.tell(
-        `warning: the URL cannot decrypt secrets, because ${app} does not exist or the config center has no keyring`,
+        'warning: the URL cannot decrypt secrets, because the config center has no keyring; create another URL once it has one',
       );
     if (isCaMissing)
       terminal.tell(
@@ -52,12 +45,17 @@ export async function prepareUrl(
   };
 }
 
-/** @param protocol for endpoints without a scheme. */
-function checkedChoices(
-  app: string,
-  flags: UrlFlags,
-  protocol: string,
-): Pick<TokenUrlOptions, 'endpoints' | 'namespaces' | 'prefix' | 'vars' | 'varsFile'> {
+/** Checks the flags for the URL. Undefined without `--url`. @throws UsageError */
+export function urlChoices(session: ConfigSession, app: string, flags: UrlFlags): UrlChoices | undefined {
+  if (flags.url !== true) {
+    const stray = (['endpoints', 'namespaces', 'prefix', 'vars', 'varsFile'] as const).find(
+      (name) => name in flags,
+    );
+    if (stray !== undefined)
+      throw new UsageError(`--${stray.replace('File', '-file')} needs --url; no token was created`);
+    return undefined;
+  }
+  const { protocol } = new URL(session.url);
   const objection = objectionToFlags(flags);
   if (objection !== undefined) throw new UsageError(objection);
   const endpoints = flags.endpoints?.map((one) => (one.includes('://') ? one : `${protocol}//${one}`));

@@ -1,5 +1,5 @@
 import './access.css';
-import { type KeyRight, type NewAppToken, revealKeyForUrl } from '@conclave/center-api';
+import { type NewAppToken, revealKeyForUrl } from '@conclave/center-api';
 import { useMutation } from '@tanstack/react-query';
 import { type ReactNode } from 'react';
 import { basePath } from '../base-path.js';
@@ -10,7 +10,7 @@ import { useTexts } from '../texts/texts.js';
 import { ConnectionUrl } from './connection-url.js';
 import { shellWord } from './shell-commands.js';
 import { type AppInEnv } from './program-groups.js';
-import { TokenForm } from './token-form.js';
+import { type TokenChoices, TokenForm } from './token-form.js';
 
 /** Makes a token for an app, and shows its secret. */
 export function TokenDialog({
@@ -29,7 +29,7 @@ export function TokenDialog({
     onSuccess: () => onUrl?.(),
   });
   const making = useMutation({
-    mutationFn: (rights: readonly KeyRight[]) => center().createAppToken({ ...of, rights }),
+    mutationFn: (choices: TokenChoices) => center().createAppToken({ ...of, ...choices }),
     onSuccess: () => {
       if (onUrl !== undefined) revealing.mutate();
       return queries.invalidateQueries({ queryKey: ['tokens'] });

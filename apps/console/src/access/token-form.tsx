@@ -1,14 +1,17 @@
-import { type KeyRight, type NewAppToken, type UsedRight } from '@conclave/center-api';
+import { type CreateAppToken, type KeyRight, type NewAppToken, type UsedRight } from '@conclave/center-api';
 import { type UseMutationResult, useQuery } from '@tanstack/react-query';
 import { type ReactElement, useState } from 'react';
 import { read } from '../center.js';
 import { Failure, Skeleton } from '../parts/failure.js';
+import { isUnknownName } from '../parts/unknown-name.js';
 import { useDenial, WriteButton } from '../parts/write-button.js';
 import { useTexts } from '../texts/texts.js';
 import { FurtherRights } from './further-rights.js';
 import { isSameRight, keyText } from './key-text.js';
 import { type AppInEnv } from './program-groups.js';
 import { RightsList } from './rights-list.js';
+
+export type TokenChoices = Pick<CreateAppToken, 'rights' | 'allowUnknown'>;
 
 /** Asks what a new token allows. The rights that the app uses today are ticked. */
 export function TokenForm({
@@ -17,7 +20,7 @@ export function TokenForm({
   onClose,
 }: {
   readonly of: AppInEnv;
-  readonly making: UseMutationResult<NewAppToken, Error, readonly KeyRight[]>;
+  readonly making: UseMutationResult<NewAppToken, Error, TokenChoices>;
   readonly onClose: () => void;
 }) {
   const { say } = useTexts();
@@ -36,6 +39,7 @@ export function TokenForm({
   const wanted = [...used.filter((right) => !isLeft(right)), ...further].map(
     ({ key, isPrefix, access }): KeyRight => ({ key, isPrefix, access }),
   );
+  const choices = { rights: isRoot ? wanted : [] };
   return (
     <>
       <p>{say('tokenAlways')}</p>
@@ -61,10 +65,15 @@ export function TokenForm({
         <WriteButton
           className="button primary"
           disabled={making.isPending}
-          onClick={() => making.mutate(isRoot ? wanted : [])}
+          onClick={() => making.mutate(choices)}
         >
           {say('createToken')}
         </WriteButton>
+        {isUnknownName(making.error) && (
+          <WriteButton className="button" onClick={() => making.mutate({ ...choices, allowUnknown: true })}>
+            {say('createTokenAnyway')}
+          </WriteButton>
+        )}
         <button type="button" className="button" onClick={onClose}>
           {say('cancel')}
         </button>

@@ -89,7 +89,7 @@ function GrantAppRole({ env, app, onClose }: AppName & { readonly onClose: () =>
     <FormDialog
       title={say('appRolesGrant', { app })}
       action={say('usersGrant')}
-      run={() => center().users.grantRole(name.trim(), formatGrant(wanted))}
+      run={(options) => center().users.grantRole(name.trim(), formatGrant(wanted), options)}
       onClose={onClose}
     >
       <TextField

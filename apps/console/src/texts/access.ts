@@ -109,6 +109,7 @@ export const accessEn = {
   use_service: 'Service',
   use_keys: 'Keys',
   createToken: 'Create token',
+  createTokenAnyway: 'Create token anyway',
   secretOnce: 'Copy the token now. It cannot be shown again.',
   secretUse:
     'Set this environment variable on every instance, then restart them. No code changes are needed.',
@@ -243,6 +244,7 @@ export const accessZh: Readonly<Record<keyof typeof accessEn, string>> = {
   use_service: '服务',
   use_keys: '键',
   createToken: '创建令牌',
+  createTokenAnyway: '仍然创建令牌',
   secretOnce: '请立即复制令牌，关闭后无法再次查看。',
   secretUse: '为每个实例设置这个环境变量，然后重启。代码无需修改。',
   urlOffer: '也可以只用一个变量，其中还包含节点地址、CA 和应用密钥。查看操作会记入审计日志。',

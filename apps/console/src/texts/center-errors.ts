@@ -74,6 +74,8 @@ const messages: Readonly<Record<string, string>> = {
   'the release that {name} had at that time…was not approved': '{name} 当时的版本未经审批',
   'replaces an unreleased draft by {name}': '将覆盖 {name} 未发布的草稿',
   "there is no namespace '{name}' in '{env}'; …": '{env} 环境中没有命名空间 {name}，请检查名称。',
+  "there is no … '{name}' ({known}); nothing was changed; check the name, or …":
+    '没有名为“{name}”的环境或应用，未做任何更改。请检查名称。',
   "…: '{name}' is not a name; it has 1 to 63 of a-z, 0-9, …":
     '“{name}”不是有效的名称。名称由 1 到 63 个小写字母、数字、“.”、“_”或“-”组成，并以字母或数字开头。',
   "the user '{name}' already exists; nothing was changed": '用户 {name} 已存在，未做任何更改。',

@@ -1,4 +1,4 @@
-import { userKind } from '@conclave/center-api';
+import { type UnknownNames, userKind } from '@conclave/center-api';
 import { useQuery } from '@tanstack/react-query';
 import { type ReactElement, useState } from 'react';
 import { isPossible, NewPassword } from '../access/new-password.js';
@@ -25,9 +25,14 @@ export function AddUser({
   const [name, setName] = useState(suggested);
   const [password, setPassword] = useState('');
   const [choice, setChoice] = useState(() => newRoleChoice(kind));
-  const create = (): Promise<unknown> => {
+  const create = (options: UnknownNames): Promise<unknown> => {
     const role = roleOf(choice);
-    return center().users.create({ name: name.trim(), password, roles: role === undefined ? [] : [role] });
+    return center().users.create({
+      name: name.trim(),
+      password,
+      roles: role === undefined ? [] : [role],
+      ...options,
+    });
   };
   return (
     <FormDialog
@@ -64,9 +69,9 @@ export function AddGroup({ onClose }: UserDialog): ReactElement {
   const reported = new Set(users.flatMap(({ person }) => person?.groups ?? []));
   for (const user of users) reported.delete(user.name);
   const name = `group:${value.trim().replace(/^group:/, '')}`;
-  const create = (): Promise<unknown> => {
+  const create = (options: UnknownNames): Promise<unknown> => {
     const role = roleOf(choice);
-    return center().users.create({ name, roles: role === undefined ? [] : [role] });
+    return center().users.create({ name, roles: role === undefined ? [] : [role], ...options });
   };
   return (
     <FormDialog
@@ -92,7 +97,8 @@ export function AddGroup({ onClose }: UserDialog): ReactElement {
 export function GrantRole({ name, onClose }: UserDialog): ReactElement {
   const { say } = useTexts();
   const [choice, setChoice] = useState(() => newRoleChoice('viewer'));
-  const grant = (): Promise<unknown> => center().users.grantRole(name, roleOf(choice) ?? '');
+  const grant = (options: UnknownNames): Promise<unknown> =>
+    center().users.grantRole(name, roleOf(choice) ?? '', options);
   return (
     <FormDialog
       title={say('usersGrantTitle', { name })}

@@ -74,10 +74,25 @@ export class ExistingNames {
   async make(
     { env, app, namespace }: NamespaceName,
     about: Omit<CreateNamespace, 'name'>,
-    { isProduction: isMarked, appDescription }: ArchivedDocument['exported'] = {},
+    exported: ArchivedDocument['exported'] = {},
     onEnvCreated?: (env: Env) => void,
   ): Promise<void> {
-    const { isImported = false } = about;
+    await this.makeApp({ env, app }, { ...exported, isImported: about.isImported }, onEnvCreated);
+    await made(await this.namespacesOf(env), formatRef({ app, namespace }), () =>
+      this.center.createNamespace(app, { name: namespace, ...about }),
+    );
+  }
+
+  /** Creates the environment and the app if they do not exist. */
+  async makeApp(
+    { env, app }: Pick<NamespaceName, 'env' | 'app'>,
+    {
+      isImported = false,
+      isProduction: isMarked,
+      appDescription,
+    }: ArchivedDocument['exported'] & Pick<CreateNamespace, 'isImported'>,
+    onEnvCreated?: (env: Env) => void,
+  ): Promise<void> {
     const described = appDescription === undefined ? {} : { description: appDescription };
     // Without the mark in the archive, the name decides.
     const isProduction = isMarked === true || undefined;
@@ -85,9 +100,6 @@ export class ExistingNames {
       this.center.createEnv({ name: env, isImported, isProduction }).then(onEnvCreated),
     );
     await made(this.apps, app, () => this.center.createApp({ name: app, isImported, ...described }));
-    await made(await this.namespacesOf(env), formatRef({ app, namespace }), () =>
-      this.center.createNamespace(app, { name: namespace, ...about }),
-    );
   }
 
   private async namespacesOf(env: string): Promise<Set<string>> {

@@ -60,6 +60,26 @@ export function administrationStories(ui: ProductionConsole): void {
       }
     });
 
+    it('grants a role for an unknown environment only after a confirmation', async () => {
+      const { dialog, fixture } = ui;
+      const role = 'config:viewer:later/cart/*';
+      ui.expectErrors(/status of 404/);
+      await ui.openAs('root', '/-/users');
+      await ui.role('row').filter({ hasText: 'trainee' }).getByRole('button', { name: 'Grant role' }).click();
+      await dialog.getByLabel('App', { exact: true }).fill('cart');
+      for (const env of ['PROD', 'later']) {
+        await dialog.getByLabel('Environment').fill(env);
+        await ui.button('Allow unknown names').waitFor({ state: 'detached' });
+        await submitButton().click();
+        await dialog.getByText(`there is no environment '${env}'`).waitFor();
+      }
+      await ui.button('Allow unknown names').click();
+      await dialog.waitFor({ state: 'detached' });
+      expect(await fixture.root.users.revokeRole('trainee', role)).toMatchObject({
+        roles: ['config:viewer:*/cart/*'],
+      });
+    });
+
     it('disables what a viewer cannot use, and gives the reason to the keyboard', async () => {
       const { page } = ui;
       await ui.openAs('trainee', '/prod');

@@ -140,7 +140,9 @@ export function editingStories(ui: ProductionConsole): void {
     });
 
     it('come with the archive of another config center', async () => {
-      await ui.fixture.root.users.grantRole('post-admin', 'config:admin:*/OrderService/*');
+      await ui.fixture.root.users.grantRole('post-admin', 'config:admin:*/OrderService/*', {
+        allowUnknown: true,
+      });
       const items = [{ key: 'retry.max', value: '4', lineNum: 1 }];
       const file = 'OrderService/DEV/OrderService+default+application';
       await ui.openAs('post-admin', '/dev/-/config');

@@ -226,7 +226,12 @@ export function incidentStories(ui: ProductionConsole): void {
   });
 
   it('gives a team without apps the Overview', async () => {
-    await ui.fixture.root.users.create({ name: 'founder', password, roles: ['config:admin:*/startup/*'] });
+    await ui.fixture.root.users.create({
+      name: 'founder',
+      password,
+      roles: ['config:admin:*/startup/*'],
+      allowUnknown: true,
+    });
     await ui.openAs('founder', '/');
     await ui.role('link', 'New app').click();
     await ui.dialog.getByLabel('Name').fill('startup');

@@ -63,4 +63,9 @@ export class CreateAppTokenDto implements CreateAppToken {
   @IsString({ each: true })
   @MaxLength(textMax, { each: true })
   readonly namespaces?: readonly string[];
+
+  @ApiPropertyOptional({ description: 'Accepts an environment or app that does not exist yet.' })
+  @IsOptional()
+  @IsBoolean()
+  readonly allowUnknown?: boolean;
 }

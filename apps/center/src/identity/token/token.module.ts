@@ -1,4 +1,5 @@
 import { Module } from '@nestjs/common';
+import { CatalogueModule } from '../../catalogue/catalogue.module.js';
 import { MemberModule } from '../../platform/member/member.module.js';
 import { StoreModule } from '../../platform/store/store.module.js';
 import { AppRightsFinder } from './app-rights.js';
@@ -10,7 +11,7 @@ import { TokenController } from './token.controller.js';
 import { TokenService } from './token.service.js';
 
 @Module({
-  imports: [MemberModule, StoreModule],
+  imports: [CatalogueModule, MemberModule, StoreModule],
   controllers: [TokenController, RejectedLoginController],
   providers: [AppRightsFinder, GrantRecords, RejectedLoginService, StoreAddresses, TokenService],
   exports: [RejectedLoginService],

@@ -8,6 +8,7 @@ import {
 } from '@conclave/center-api';
 import { namespacePrefix, type NamespaceRef, parseRef, refText } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
+import { Catalogue } from '../../catalogue/catalogue.js';
 import { type Principal } from '../../platform/access/principal.js';
 import { StoreClients } from '../../platform/member/store-clients.js';
 import { StoreUsers } from '../../platform/member/store-users.js';
@@ -45,6 +46,7 @@ export class TokenService {
     private readonly random: CenterRandom,
     private readonly addresses: StoreAddresses,
     private readonly readership: Readership,
+    private readonly catalogue: Catalogue,
   ) {}
 
   async list(principal: Principal): Promise<readonly AppToken[]> {
@@ -74,9 +76,13 @@ export class TokenService {
     return this.rights.find(place, granted.flat());
   }
 
-  async create(principal: Principal, { app, env, rights, namespaces }: CreateAppToken): Promise<NewAppToken> {
+  async create(
+    principal: Principal,
+    { app, env, rights, namespaces, allowUnknown }: CreateAppToken,
+  ): Promise<NewAppToken> {
     checkAppAdmin(principal, { env, app });
     await checkNotDeleted(this.client, [{ env, app }]);
+    if (allowUnknown !== true) await this.catalogue.requireKnown({ env, app }, principal, 'create it first');
     const named = (namespaces ?? []).map(parseRef).filter((ref) => ref.app !== app);
     const suffix = Array.from(
       this.random.bytes(suffixLetters),

@@ -4,7 +4,7 @@ import { ApiTags } from '@nestjs/swagger';
 import { type FastifyReply, type FastifyRequest } from 'fastify';
 import { Author, Caller } from '../../platform/access/decorators.js';
 import { Principal } from '../../platform/access/principal.js';
-import { ChangePasswordDto, CreateUserDto, ResetPasswordDto, RoleDto } from './users.dto.js';
+import { ChangePasswordDto, CreateUserDto, GrantRoleDto, ResetPasswordDto, RoleDto } from './users.dto.js';
 import { UsersService } from './users.service.js';
 
 /** Users, their roles and their passwords. */
@@ -39,9 +39,9 @@ export class UsersController {
   grantRole(
     @Author() principal: Principal,
     @Param('name') name: string,
-    @Body() { role }: RoleDto,
+    @Body() { role, allowUnknown }: GrantRoleDto,
   ): Promise<User> {
-    return this.service.grantRole(principal, name, role);
+    return this.service.grantRole(principal, name, role, { allowUnknown });
   }
 
   /** The role is in the body because it contains slashes, which some proxies decode. */

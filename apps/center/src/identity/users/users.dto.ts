@@ -5,7 +5,7 @@ import {
   type ResetPassword,
 } from '@conclave/center-api';
 import { ApiProperty, ApiPropertyOptional } from '@nestjs/swagger';
-import { ArrayMaxSize, IsArray, IsOptional, IsString, MaxLength } from 'class-validator';
+import { ArrayMaxSize, IsArray, IsBoolean, IsOptional, IsString, MaxLength } from 'class-validator';
 
 const textMax = 4_096;
 const rolesMax = 200;
@@ -45,6 +45,11 @@ export class CreateUserDto implements CreateGroup {
   @IsString({ each: true })
   @MaxLength(textMax, { each: true })
   readonly roles?: readonly string[];
+
+  @ApiPropertyOptional({ description: 'Accepts an environment or app that does not exist yet.' })
+  @IsOptional()
+  @IsBoolean()
+  readonly allowUnknown?: boolean;
 }
 
 export class RoleDto implements GrantRole {
@@ -52,4 +57,11 @@ export class RoleDto implements GrantRole {
   @IsString()
   @MaxLength(textMax)
   readonly role!: string;
+}
+
+export class GrantRoleDto extends RoleDto {
+  @ApiPropertyOptional({ description: 'Accepts an environment or app that does not exist yet.' })
+  @IsOptional()
+  @IsBoolean()
+  readonly allowUnknown?: boolean;
 }

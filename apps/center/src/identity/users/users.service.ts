@@ -3,8 +3,10 @@ import {
   CenterError,
   type ChangePassword,
   type CreateGroup,
+  parseGrant,
   prefixOfKeysRole,
   rootRole,
+  type UnknownNames,
   type User,
   type UserKind,
   userKind,
@@ -81,7 +83,7 @@ export class UsersService {
 
   async create(
     principal: Principal,
-    { name, password, roles }: CreateGroup & { readonly password?: string },
+    { name, password, roles, allowUnknown }: CreateGroup & { readonly password?: string },
   ): Promise<User> {
     principal.checkAdministrator();
     checkUserName(name);
@@ -92,6 +94,7 @@ export class UsersService {
       const message = `the user '${name}' already exists; nothing was changed`;
       throw new CenterError({ code: 'already-exists', field: 'name', message });
     }
+    if (allowUnknown !== true) for (const role of wanted) await this.checkNames(principal, role);
     await this.users.addUser(name, password || undefined);
     await this.writer.recordApplied(principal.actor, { action: 'user-created', subject: name });
     try {
@@ -121,7 +124,12 @@ export class UsersService {
     return this.get(principal, name);
   }
 
-  async grantRole(principal: Principal, name: string, role: string): Promise<User> {
+  async grantRole(
+    principal: Principal,
+    name: string,
+    role: string,
+    { allowUnknown }: UnknownNames = {},
+  ): Promise<User> {
     checkAppAdmin(principal);
     const wanted = canonicalRole(role);
     checkManagesRole(principal, wanted);
@@ -136,10 +144,7 @@ export class UsersService {
         'role',
         'a pipeline cannot have the role root, which could bypass approvals; grant config roles',
       );
-    // A role in a mistyped environment would appear on no Access tab.
-    const { env } = placeOfRole(wanted);
-    if (!principal.isAdministrator && env !== undefined)
-      await this.catalogue.require({ kind: 'env', env }, principal);
+    if (allowUnknown !== true) await this.checkNames(principal, wanted);
     const user = await this.grantee(principal, name);
     if (heldRole(user.roles, wanted) === undefined) await this.grant(principal, name, wanted);
     return visibleUser(principal, await this.get(principal, name));
@@ -201,6 +206,12 @@ export class UsersService {
       throw new CenterError({ code: 'conflict', message });
     }
     await this.users.changePassword(name, password);
+  }
+
+  private async checkNames(principal: Principal, role: string): Promise<void> {
+    const { env = '*', app = '*' } = parseGrant(role) ?? {};
+    const place = { ...(env !== '*' && { env }), ...(app !== '*' && { app }) };
+    await this.catalogue.requireKnown(place, principal, 'allow unknown names to grant the role in advance');
   }
 
   private async grant(principal: Principal, name: string, role: string): Promise<void> {

@@ -1,21 +1,29 @@
-import { type AccountLink, configRoles, type User, userKind } from '@conclave/center-api';
+import { type AccountLink, configRoles, type UnknownNames, type User, userKind } from '@conclave/center-api';
 import { type Command } from 'commander';
 import { UsageError } from '../../exit-codes.js';
 import { newPassword } from '../../new-password.js';
 import { type InteractiveTerminal } from '../../terminal.js';
 import { type MakeCommand } from '../base/define-command.js';
+import { suggestFlag } from '../base/known-names.js';
 import { type ConfigSession } from '../base/session.js';
 import { userLines } from './user-lines.js';
 
 const roleHelp = `root, keys:readwrite:PREFIX, or ROLE:ENV/APP[/NAMESPACE] with one of ${configRoles.join(', ')} as ROLE; * matches any name`;
+const unknownHelp = 'accept an environment or app that does not exist yet';
 const passwordHelp = 'the password is prompted for or read from standard input';
 
 /** `conclave config user`: unlike `conclave user`, it goes through the config center and its audit log. */
 export function addUserCommands(config: Command, make: MakeCommand, terminal: InteractiveTerminal): void {
   const group = config.command('user').description('manage users and roles, with entries in the audit log');
-  const add = async (session: ConfigSession, name: string, roles: readonly string[]): Promise<void> => {
+  const add = async (
+    session: ConfigSession,
+    name: string,
+    roles: readonly string[],
+    { allowUnknown }: UnknownNames,
+  ): Promise<void> => {
     const password = userKind(name) === 'password' ? await newPassword(terminal, name, undefined) : undefined;
-    showUser(session, await session.center.users.create({ name, password, roles: roles.map(fullRole) }));
+    const user = { name, password, roles: roles.map(fullRole), allowUnknown };
+    showUser(session, await session.center.users.create(user).catch(suggestFlag('--allow-unknown')));
   };
   const passwd = async (session: ConfigSession, name: string | undefined): Promise<void> => {
     const own = session.credentials;
@@ -33,11 +41,13 @@ export function addUserCommands(config: Command, make: MakeCommand, terminal: In
   make('list', 'list users and their roles, without app tokens', list, group);
   make('add', `create a user or group; ${passwordHelp}`, add, group)
     .argument('<name>', 'username, or group:NAME for a group, which has no password')
-    .argument('[role...]', roleHelp);
+    .argument('[role...]', roleHelp)
+    .option('--allow-unknown', unknownHelp);
   make('delete', 'delete a user, or block a person', remove, group).argument('<name>', 'username');
   make('grant', 'grant a role, and create it if necessary', grant, group)
     .argument('<name>', 'username')
-    .argument('<role>', roleHelp);
+    .argument('<role>', roleHelp)
+    .option('--allow-unknown', unknownHelp);
   make('revoke', 'revoke a role', revoke, group).argument('<name>', 'username').argument('<role>', roleHelp);
   make('passwd', `change a password; ${passwordHelp}`, passwd, group).argument(
     '[name]',
@@ -99,8 +109,14 @@ async function remove(session: ConfigSession, name: string): Promise<void> {
   ]);
 }
 
-async function grant(session: ConfigSession, name: string, role: string): Promise<void> {
-  showUser(session, await session.center.users.grantRole(name, fullRole(role)));
+async function grant(
+  session: ConfigSession,
+  name: string,
+  role: string,
+  { allowUnknown }: UnknownNames,
+): Promise<void> {
+  const granting = session.center.users.grantRole(name, fullRole(role), { allowUnknown });
+  showUser(session, await granting.catch(suggestFlag('--allow-unknown')));
 }
 
 async function revoke(session: ConfigSession, name: string, role: string): Promise<void> {

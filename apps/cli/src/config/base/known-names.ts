@@ -21,3 +21,12 @@ export async function requireApp(session: ConfigSession, app: string | undefined
   if (app === undefined || (await session.center.apps()).some(({ name }) => name === app)) return;
   throw new UsageError(`there is no app '${app}'; pass the name of an app, without a namespace`);
 }
+
+/** The center's error for an unknown name ends with a remedy, to which this adds the command's flag. */
+export function suggestFlag(flag: string): (error: unknown) => never {
+  return (error) => {
+    if (!(error instanceof CenterError) || error.reason !== 'unknown-name') throw error;
+    const { code, reason, message } = error;
+    throw new CenterError({ code, reason, message: `${message}: ${flag}` }, { cause: error });
+  };
+}
