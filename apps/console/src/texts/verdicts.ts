@@ -48,7 +48,7 @@ export const verdictsEn = {
   recovery_ended: 'The failures ended after the rollback.',
   recovery_continues:
     'The failures continued after the rollback, so the release was probably not their cause.',
-  recovery_unknown: 'Too little work ran after the rollback to show whether the failures ended.',
+  recovery_unknown: 'Too little work ran with the restored values to show whether the failures ended.',
   nextResults: 'Wrong results that cause no error are not detected, so check what you have changed.',
   nextCheck: 'Check yourself that the application works with the new values.',
   nextWarnings: 'Roll back unless the warnings below are intended.',
@@ -166,7 +166,7 @@ export const verdictsZh: Readonly<Record<keyof typeof verdictsEn, string>> = {
   recovery_pending: '正在确认失败是否已停止。',
   recovery_ended: '回滚后失败已停止。',
   recovery_continues: '回滚后失败仍在继续，原因很可能不是此次发布。',
-  recovery_unknown: '回滚后的请求太少，无法确认失败是否已停止。',
+  recovery_unknown: '使用回滚后配置的请求太少，无法确认失败是否已停止。',
   nextResults: '不报错的错误结果无法被发现，请确认改动的效果。',
   nextCheck: '请自行确认应用在新值下运行正常。',
   nextWarnings: '如果下方的警告不符合预期，请回滚。',

@@ -98,6 +98,17 @@ describe('a bake', () => {
     expect(await world.verdictAfter(30)).toMatchObject({ recovery: 'continues' });
   });
 
+  it('does not say that the failures have ended while a failing instance has yet to apply the rollback', async () => {
+    let running = 'first';
+    await world.start('stuck', {
+      work: (_, counter, now) => requests(running, counter, now),
+      handle: (mode) => (mode === '/pay' ? (running = mode) : new Promise(() => undefined)),
+    });
+    await fleet({}, ['a']);
+    await world.release('/pay');
+    expect(await world.verdictAfter(50)).toMatchObject({ state: 'failed', recovery: 'unknown' });
+  });
+
   it('waits for the past of an only instance that is busy for three seconds', async () => {
     const [{ clock } = expect.unreachable()] = await fleet({}, ['a']);
     clock.suspend();

@@ -63,9 +63,10 @@ export class FollowUp {
     const { observer } = this;
     const numbers = new Map(row.rollback?.documents.map((each) => [formatRef(each), each.release]));
     const restored = row.documents.map((each) => ({ ...each, release: numbers.get(formatRef(each)) ?? '' }));
-    const { findings, sample } = await observer.look(restored, modRevision);
+    const seen = await observer.look(restored, modRevision);
+    const { findings, sample } = seen;
     if (findings.every((each) => each === undefined)) return { recovery: 'unknown' };
-    const recovery = recoveryOf(row, sample, observer.work);
+    const recovery = recoveryOf(row, seen, observer.work);
     if (recovery === 'ended' || observer.row.observedMs - row.observedMs >= recoveryMs) {
       const apps = row.requests?.apps?.map((each) => ({
         ...each,

@@ -7,6 +7,7 @@ import { rateOf, sumOfRatios } from '../evidence/rates.js';
 import { type RequestWatch } from '../evidence/request-watch.js';
 import { type Counted } from '../evidence/sampling.js';
 import { allRoutes } from '../evidence/tally.js';
+import { type Seen } from './observer.js';
 import { failedWork } from './release-work.js';
 
 type Recovery = NonNullable<Verdict['recovery']>;
@@ -21,13 +22,20 @@ const expectedFailures = 5;
  *
  * @param watch has counted only since the instances got the rollback.
  */
-export function recoveryOf(
-  row: VerdictRow,
-  sample: readonly Counted[],
-  watch: RequestWatch,
-): Exclude<Recovery, 'pending'> {
-  const results = failedWork(row).map((finding) => recoveryFrom(finding, sample, watch));
+export function recoveryOf(row: VerdictRow, seen: Seen, watch: RequestWatch): Exclude<Recovery, 'pending'> {
+  const results = failedWork(row).flatMap((finding) => [
+    recoveryFrom(finding, seen.sample, watch),
+    ...(isBehind(finding.app, seen) ? ['unknown'] : []),
+  ]);
   return (['continues', 'unknown'] as const).find((result) => results.includes(result)) ?? 'ended';
+}
+
+/** An instance that has yet to apply the rollback may still fail, as when instances restart in turns. */
+function isBehind(app: string, { results }: Seen): boolean {
+  return results.some(
+    (each) =>
+      each.app === app && each.presence === 'running' && each.state === 'pending' && each.isNew !== true,
+  );
 }
 
 function recoveryFrom(finding: StoredFinding, sample: readonly Counted[], watch: RequestWatch): Recovery {

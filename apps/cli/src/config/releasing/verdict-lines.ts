@@ -58,7 +58,7 @@ const recoveries: Readonly<Record<NonNullable<Verdict['recovery']>, string>> = {
   ended: 'the failures ended after the rollback',
   continues:
     "the failures continue after the rollback, so the release was probably not their cause; check the application's dependencies",
-  unknown: 'too little work has run since the rollback to show whether the failures ended',
+  unknown: 'too little work has run with the restored values to show whether the failures ended',
 };
 
 /** Only verdicts stored by 0.4.0 have these. */
