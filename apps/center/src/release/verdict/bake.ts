@@ -32,10 +32,14 @@ export function nextBake(
   const { bake, observedMs } = row;
   if (bake === undefined)
     return isApplied ? { ms: lengthOf(row, findings), beganAtMs: observedMs } : undefined;
-  // The first crash restarts it, so that there is time for a second one.
+  // The first crash restarts it, so that there is time for a second one. The short default would leave none.
   const crash = findings.find((each) => isToleratedCrash(each) && each.before === 'healthy');
   if (crash === undefined || bake.isRestarted === true) return bake;
-  return { ms: bake.ms, beganAtMs: Math.max(bake.beganAtMs, observedMs - crash.ageMs!), isRestarted: true };
+  return {
+    ms: row.policy.bakeMs ?? defaultVerdictBakeMs,
+    beganAtMs: Math.max(bake.beganAtMs, observedMs - crash.ageMs!),
+    isRestarted: true,
+  };
 }
 
 function lengthOf({ policy, documents, taskBuilds = [] }: VerdictRow, findings: readonly Finding[]): number {

@@ -333,6 +333,13 @@ table('the bake', [
     'pending',
     { bake: { beganAtMs: 59_000, isRestarted: true } },
   ],
+  [
+    'lasts a minute after a tolerated crash, also without a rollback',
+    [works, crash],
+    { ...never, bake: { ms: 3_000, beganAtMs: 0 }, observedMs: 5_000 },
+    'pending',
+    { bake: { ms: 60_000, beganAtMs: 4_000 } },
+  ],
   ['restarts only once', [works, crash], { ...baked, bake: { ...bake, isRestarted: true } }, 'working'],
   [
     'does not restart for an instance that was failing',
