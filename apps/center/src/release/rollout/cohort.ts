@@ -98,6 +98,8 @@ export function vacancies(step: string, cohort: readonly Canary[], readers: read
 interface Selection {
   readonly startedAfter?: number;
   readonly withLeaders?: boolean;
+  /** The number of instances to select even if the cohort has its size. */
+  readonly atLeast?: number;
   /** Instances that count toward the step's size, but must not be selected now. */
   readonly isDeferred?: (reader: Reader) => boolean;
 }
@@ -112,7 +114,7 @@ export function additions(
   step: string,
   cohort: readonly Canary[],
   readers: readonly Reader[],
-  { startedAfter = -Infinity, withLeaders = false, isDeferred = () => false }: Selection = {},
+  { startedAfter = -Infinity, withLeaders = false, atLeast = 0, isDeferred = () => false }: Selection = {},
 ): readonly Canary[] {
   const others = outsideOf(cohort, readers);
   const upApps = new Set(
@@ -126,7 +128,7 @@ export function additions(
   );
   const comesFirst = (reader: Reader): boolean => withLeaders && isOwnLeader(reader);
   const leaders = eligible.filter(comesFirst);
-  const missing = vacancies(step, cohort, readers) - leaders.length;
+  const missing = Math.max(vacancies(step, cohort, readers), atLeast) - leaders.length;
   const rest = missing > 0 ? eligible.filter((each) => !comesFirst(each)).sort(byPreference) : [];
   const testing = [...membersOf(cohort, readers), ...leaders];
   const chosen = [...leaders, ...untestedBuildsFirst(rest, testing).slice(0, missing)];

@@ -251,6 +251,27 @@ table('canaries that leave', [
     { cohort: [canary('b', { ...young, ...replacement })] },
   ],
   [
+    'a new instance of another app does not replace it',
+    withCanary(stopping, pending('b', { ...young, app: 'blog', isOwnApp: false })),
+    'wait',
+    { canaries: '', stoppedApps: ['shop'] },
+  ],
+  [
+    "another app's canary does not bake for it",
+    { progress: { replacements: 1, stoppedApps: ['blog'] } },
+    'wait',
+  ],
+  [
+    "after an exit like a task's, a new server of that app joins the canary of another",
+    {
+      readers: [applied('a', { app: 'blog', isOwnApp: false }), pending('b', young)],
+      progress: { cohort: [canary('a', { app: 'blog', isTrusted: false })] },
+      memory: { finishStep: 0, leavers: [canary('c')] },
+    },
+    'wait',
+    { canaries: 'a b' },
+  ],
+  [
     'the others stay',
     { ...withCanary(stopping, applied('c')), progress: two },
     'wait',

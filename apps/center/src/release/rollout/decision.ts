@@ -155,6 +155,7 @@ function endStep(before: Situation): Decision {
     cohort: progress.cohort.map((canary) => ({ ...canary, isReplacement: undefined })),
     replacements: 0,
     stoppedReplacements: undefined,
+    stoppedApps: undefined,
     unexplainedExits: undefined,
     bakedMs: plan.bakeMs,
   });

@@ -59,6 +59,8 @@ export interface RolloutProgress {
   readonly replacements: number;
   /** The number of those that were replacements themselves. */
   readonly stoppedReplacements?: number | undefined;
+  /** The rollout's own apps to which they belonged. */
+  readonly stoppedApps?: readonly string[] | undefined;
   /** Those that have exited with 0. */
   readonly unexplainedExits?: readonly UnexplainedExits[] | undefined;
   /** Default: the start of the rollout. */

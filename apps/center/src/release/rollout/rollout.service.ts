@@ -216,6 +216,7 @@ export class RolloutService {
           pause: undefined,
           replacements: 0,
           stoppedReplacements: undefined,
+          stoppedApps: undefined,
           unexplainedExits: undefined,
           requests: acceptingPause(progress),
         };

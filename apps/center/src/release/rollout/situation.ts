@@ -152,11 +152,13 @@ function withoutLeavers(situation: Situation): Situation {
     .flatMap((canary) => tasks.exits.get(processOf(canary)) ?? [])
     .filter((exit) => exit.isFinished && !hasFailed(exit));
   const stopped = left.filter(({ isReplacement }) => isReplacement).length;
+  const apps = left.filter(({ isTrusted }) => isTrusted).map(({ app }) => app);
   const changes = {
     ...withUnexplained(progress, exits),
     cohort: canaries.filter((each) => !isGone(each)).map(({ canary }) => canary),
     replacements: progress.replacements + left.length,
     stoppedReplacements: (progress.stoppedReplacements ?? 0) + stopped,
+    stoppedApps: [...new Set([...(progress.stoppedApps ?? []), ...apps])],
   };
   return withRestartedBake(updated(situation, changes));
 }

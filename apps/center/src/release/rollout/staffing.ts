@@ -26,6 +26,28 @@ export function needsNewProcesses(situation: Situation): boolean {
   return isReplacing(situation) || situation.memory.finishStep === situation.progress.step;
 }
 
+/**
+ * The rollout's own apps whose servers the change may have stopped, and that have no server in the cohort. An instance
+ * of another app cannot show that they survive the change.
+ */
+function untestedApps(
+  situation: Situation,
+  cohort: readonly Canary[],
+  readers: readonly Reader[],
+  isServer: RoleOfTasks['isServer'],
+): readonly string[] {
+  const { progress, memory } = situation;
+  const serverApps = new Set(
+    readers.filter((each) => isEligible(each) && isServer(each)).map(({ app }) => app),
+  );
+  const finished = memory.finishStep === progress.step ? memory.leavers : [];
+  const apps = new Set([
+    ...(isReplacing(situation) ? (progress.stoppedApps ?? []) : []),
+    ...finished.filter(({ app, isTrusted }) => isTrusted && serverApps.has(app)).map(({ app }) => app),
+  ]);
+  return [...apps.difference(new Set(cohort.filter(isServer).map(({ app }) => app)))];
+}
+
 /** Fills the cohort up to the size of the step. */
 export function staffed(situation: Situation): Staffing {
   const { plan, progress, memory, canaries, stepBeganAt, now } = situation;
@@ -35,17 +57,24 @@ export function staffed(situation: Situation): Staffing {
   // Only once: if the change stops a leader, it must not follow the leadership to each successor.
   const isLeadersTurn =
     progress.step === plan.steps.length - 1 && !progress.hasLeaders && readers.some(isOwnLeader);
+  const awaited = untestedApps(situation, progress.cohort, readers, isServer);
   const added = additions(step, progress.cohort, readers, {
     startedAfter: needsNewProcesses(situation) ? stepBeganAt : -Infinity,
     withLeaders: isLeadersTurn && !isReplacing(situation),
-    isDeferred: (reader) => (isServer(reader) ? isControl(lifetimeOf(reader, now), progress) : !takesTasks),
+    atLeast: awaited.length,
+    isDeferred: (reader) =>
+      (awaited.length > 0 && !(awaited.includes(reader.app) && isServer(reader))) ||
+      (isServer(reader) ? isControl(lifetimeOf(reader, now), progress) : !takesTasks),
   }).map((each): Canary => (isReplacing(situation) ? { ...each, isReplacement: true } : each));
   const cohort = [...progress.cohort, ...added];
   const selections = new Map([...memory.selections, ...selectionsOf(added, now)]);
   return {
     ...updated(situation, { cohort, ...(isLeadersTurn && { hasLeaders: true }) }, { selections }),
     addsServer: added.some(isServer),
-    isShort: !isTested || (isReplacing(situation) && vacancies(step, cohort, readers.filter(isServer)) > 0),
+    isShort:
+      !isTested ||
+      untestedApps(situation, cohort, readers, isServer).length > 0 ||
+      (isReplacing(situation) && vacancies(step, cohort, readers.filter(isServer)) > 0),
     lagging: canaries.find(
       ({ state, canary }) => state !== 'healthy' && (state !== 'pending' || isServer(canary) || isEnding),
     ),
