@@ -6,7 +6,13 @@ import { person } from '../../apps/center/src/testing/test-center.js';
 import { Contract } from './contract.js';
 import { type Example, example, ns, requestOf } from './example.js';
 import { examples, story } from './examples.js';
-import { privateRejections, privateValue, rejectOwnValue, SharedBase } from './rejections.js';
+import {
+  privateRejections,
+  privateValue,
+  privateViolations,
+  rejectOwnValue,
+  SharedBase,
+} from './rejections.js';
 import { UserTable } from './saved-users.js';
 import { leaksIn, type Stage, type Step, stepMs, stepsOf } from './scenario.js';
 import { Team, teamNames } from './team.js';
@@ -155,6 +161,18 @@ describe('the reason for a rejection', () => {
     expect(await shared.routesShowing('alpha', '"state":"rejected"')).toContain(instances);
     expect(await shared.routesShowing('alpha', privateValue)).toEqual([]);
   });
+
+  it.each(Object.entries(privateViolations))(
+    'is hidden in preflight when %s',
+    async (_, { ownBases, cause }) => {
+      const shared = await SharedBase.open(await openWorld(), ownBases);
+      await cause(shared);
+      expect(await shared.preflightShownTo('root')).toContain(`conflicts with ${privateValue}`);
+      const shown = await shared.preflightShownTo('alpha');
+      expect(shown).toContain('"state":"rejected"');
+      expect(shown).not.toContain(privateValue);
+    },
+  );
 
   it('is shown if it can quote only your namespaces, unless the report does not list them', async () => {
     const shared = await SharedBase.open(await openWorld());

@@ -1,6 +1,7 @@
 import { type ConclaveClient, configClass } from '@conclave/client';
 import { instanceKey, parseRef } from '@conclave/config-model';
 import { root, Teams } from '../../apps/center/src/testing/teams.js';
+import { userWith } from '../../apps/center/src/testing/test-center.js';
 import { example, ns, requestOf } from './example.js';
 import { examples } from './examples.js';
 import { Team } from './team.js';
@@ -75,6 +76,17 @@ export class SharedBase {
     await fake.advance('5s');
   }
 
+  /** What a user is shown for a dry run that releases the mode `bad` in alpha's namespace. */
+  async preflightShownTo(user: string): Promise<string> {
+    const { center, fake } = this.world;
+    const [{ env }, ref] = [alpha, parseRef(own)];
+    await center.drafts.edit(root, { env, ...ref }, { set: { mode: 'bad' } });
+    const caller = user === 'root' ? root : userWith(user, `config:admin:${env}/${alpha.app}/*`);
+    const dryRun = center.releases.release(caller, { env, documents: [ref], dryRun: true });
+    const [outcome] = await Promise.all([dryRun, fake.advance('5s')]);
+    return JSON.stringify(outcome);
+  }
+
   /** Replaces the report with that of SDK 0.6.0, which does not list the quoted namespaces. */
   async omitQuotedNamespaces(): Promise<void> {
     const { store, fake } = this.world;
@@ -135,6 +147,12 @@ export const privateRejections: Readonly<Record<string, Rejection>> = {
       await stage.releaseBadMode(own);
     },
   },
+};
+
+/** The ways in which beta's value gets into a violation that preflight finds in alpha's draft. */
+export const privateViolations: Readonly<Record<string, Rejection>> = {
+  'a class quotes a private base': { ownBases: [hidden], cause: (stage) => stage.addClass(own, 'limit') },
+  'a validator compares the namespaces': { cause: (stage) => Promise.resolve(stage.addValidator()) },
 };
 
 /** A rejection whose reason quotes only alpha's value. */

@@ -40,6 +40,8 @@ export interface PreflightViolation {
   readonly isNew: boolean;
   /** Set when the instance cannot decrypt a secret. `allowMissingKeys` overrides such a violation. */
   readonly isDecryptionFailure?: true;
+  /** Further private namespaces whose values the message can quote. It is replaced unless you can view them all. */
+  readonly quoted?: readonly string[];
 }
 
 /**

@@ -5,7 +5,7 @@ import { type PublicRefs } from '../../platform/store/public-namespaces.js';
 /** Tests whether a caller may view a namespace, given as `app/namespace`. */
 export type NamespaceFilter = (name: string) => boolean;
 
-const hiddenMessage = 'the message can quote a namespace that you cannot view';
+export const hiddenMessage = 'the message can quote a namespace that you cannot view';
 /** Apps write their own reports, so a message can have any length. */
 const messageMax = 2_000;
 
@@ -15,7 +15,7 @@ export function messageSources({ namespaces }: InstanceRow, name: string): reado
 }
 
 /** The requested namespaces, with the bases of both the newest and the kept releases. */
-function allNames(namespaces: InstanceRow['namespaces']): readonly string[] {
+export function allNames(namespaces: InstanceRow['namespaces']): readonly string[] {
   return [...namespaces].flatMap(([name, { extends: bases, causes = [], running }]) => [
     name,
     ...causes,

@@ -6,6 +6,7 @@ import { type Report } from '../../fleet/instance/taken-releases.js';
 import { append } from '../../platform/namespace/link-graph.js';
 import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
 import { LiveRows } from '../../platform/store/live-rows.js';
+import { PublicNamespaces } from '../../platform/store/public-namespaces.js';
 import { Readership } from '../../platform/store/readership.js';
 import { Candidate, type Proposal } from '../publishing/candidate.js';
 import { candidatesFor, pinReleases } from './app-candidates.js';
@@ -14,6 +15,7 @@ import { type CheckRequest } from './check-exchange.js';
 import { type AttemptOptions } from './group-attempt.js';
 import { type InstanceGroup, instanceGroups } from './instance-groups.js';
 import { groupResult, isSilent } from './preflight-result.js';
+import { type QuoteMarker, quoteMarker } from './quoted-namespaces.js';
 import { ResourceChecks } from './resource-checks.js';
 
 /** Each app gets its own copy of the documents, so a widely shared namespace needs limits. */
@@ -53,6 +55,7 @@ export class GroupChecks {
     private readonly checks: CandidateChecks,
     private readonly resources: ResourceChecks,
     private readonly clock: CenterClock,
+    private readonly publics: PublicNamespaces,
   ) {}
 
   /** The groups of the proposal's own apps come first. */
@@ -91,9 +94,10 @@ export class GroupChecks {
 
   private async checkApp(candidate: Candidate, check: AppCheck): Promise<readonly PreflightGroup[]> {
     const { proposal } = candidate;
-    const { app, groups, mode } = check;
+    const { app, reports, groups, mode } = check;
     const responses = await this.ask(candidate, check);
-    const checked = groups.map((group) => this.resultOf(proposal, group, responses));
+    const markQuotes = quoteMarker(proposal, reports, await this.publics.read());
+    const checked = groups.map((group) => this.resultOf(proposal, group, responses, markQuotes));
     const running = checked.some(isSilent) ? await this.running(proposal.env, app) : new Set();
     return checked.flatMap((result, at) => {
       // A deployment may have stopped the last instance of a build during the check.
@@ -107,10 +111,11 @@ export class GroupChecks {
     proposal: Proposal,
     group: InstanceGroup,
     responses: Responses | NotCheckedReason,
+    markQuotes: QuoteMarker,
   ): PreflightGroup {
-    if (typeof responses === 'string') return groupResult(proposal, group, responses);
+    if (typeof responses === 'string') return groupResult(proposal, group, responses, markQuotes);
     const response = responses.byGroup.get(group);
-    const result = groupResult(proposal, group, response ?? 'failed');
+    const result = groupResult(proposal, group, response ?? 'failed', markQuotes);
     if (response?.kind === 'verdict' && response.verdict.resources !== undefined) {
       const { target } = response;
       this.resources.offer(result, {
@@ -118,6 +123,7 @@ export class GroupChecks {
         group,
         target,
         resources: response.verdict.resources,
+        markQuotes,
       });
     }
     return result;

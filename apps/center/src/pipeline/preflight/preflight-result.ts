@@ -9,12 +9,13 @@ import {
   type PreflightOptions,
   type PreflightViolation,
 } from '@conclave/center-api';
-import { refOf } from '../../fleet/instance/report-messages.js';
+import { hiddenMessage, refOf } from '../../fleet/instance/report-messages.js';
 import { type RoleHolder } from '../../platform/namespace/sharing.js';
 import { type Proposal } from '../publishing/candidate.js';
 import { type GroupResponse } from './group-attempt.js';
 import { HiddenApps } from './hidden-apps.js';
 import { type InstanceGroup } from './instance-groups.js';
+import { type QuoteMarker } from './quoted-namespaces.js';
 
 /** The number of violations that an error message quotes. */
 const quotedMax = 5;
@@ -24,14 +25,18 @@ export function groupResult(
   proposal: Proposal,
   { app, build, instances, targets }: InstanceGroup,
   response: GroupResponse | NotCheckedReason,
+  markQuotes: QuoteMarker,
 ): PreflightGroup {
   const { caller, env, documents } = proposal;
+  const findings = findingsOf(targets.length === 0 ? 'unsupported' : response);
   return visibleGroup(caller, env, {
     app,
     isOtherApp: documents.every(({ id }) => id.app !== app),
     instances,
     ...(build === undefined ? {} : { build }),
-    ...findingsOf(targets.length === 0 ? 'unsupported' : response),
+    ...findings,
+    // Without a response, the message is the center's own.
+    violations: findings.checkedBy.length === 0 ? findings.violations : findings.violations.map(markQuotes),
   });
 }
 
@@ -84,13 +89,21 @@ export function visibleGroup(
     const own = ref?.app === app ? ref.namespace : undefined;
     return caller.may('viewer', { env, app, namespace: name === undefined ? '*' : own });
   };
+  const canView = (name: string): boolean => {
+    const ref = refOf(name);
+    return ref !== undefined && caller.may('viewer', { env, ...ref });
+  };
+  const shown = (violation: PreflightViolation): PreflightViolation => {
+    const { quoted: names = [], ...rest } = violation;
+    return names.every(canView) ? violation : { ...rest, message: hiddenMessage };
+  };
   const [read, unchecked] = [startupKeys.filter(mayView), uncheckedKeys.filter(mayView)];
   return {
     ...group,
     ...(isViewer && build !== undefined ? { build } : {}),
     ...(isViewer && begunBy !== undefined ? { begunBy } : {}),
     checkedBy: isViewer ? group.checkedBy : [],
-    violations: group.violations.filter(mayView),
+    violations: group.violations.filter(mayView).map(shown),
     ...(group.restartKeys && { restartKeys: group.restartKeys.filter(mayView) }),
     ...(group.resources && { resources: group.resources.filter(mayView) }),
     ...(read.length > 0 && { startupKeys: read }),

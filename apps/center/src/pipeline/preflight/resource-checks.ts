@@ -10,6 +10,7 @@ import { type CheckRequest } from './check-exchange.js';
 import { type GroupResponse } from './group-attempt.js';
 import { type GroupTarget, type InstanceGroup } from './instance-groups.js';
 import { findingsOf, visibleGroup } from './preflight-result.js';
+import { type QuoteMarker } from './quoted-namespaces.js';
 
 /** An instance gives up after 5 s. */
 const waitMs = 7_000;
@@ -19,6 +20,7 @@ export interface ResourceOffer extends Pick<CheckRequest, 'env' | 'app' | 'candi
   readonly group: InstanceGroup;
   readonly target: GroupTarget;
   readonly resources: NonNullable<VerdictRow['resources']>;
+  readonly markQuotes: QuoteMarker;
 }
 
 export type UntriedReason = NonNullable<PreflightResource['reason']>;
@@ -78,7 +80,7 @@ export class ResourceChecks {
         verdict?.resources?.find((each) => each.namespace === namespace && each.name === name) ?? {};
       return resultOf({ namespace, name }, state ?? (verdict === undefined ? 'no-response' : 'other-app'));
     });
-    const violations = verdict?.violations ?? [];
+    const violations = verdict?.violations.map(offer.markQuotes) ?? [];
     const hasPassed = resources.every(({ state }) => state === 'passed');
     const state = violations.length > 0 ? 'rejected' : hasPassed ? 'passed' : 'not-checked';
     const checked = { ...group, state, resources, violations: [...group.violations, ...violations] } as const;
