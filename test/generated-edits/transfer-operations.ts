@@ -19,7 +19,8 @@ export async function importFile(session: EditingSession): Promise<void> {
   const file = JSON.parse(JSON.stringify({ ...values, ...blanks }, withoutPasswords)) as object;
   const content = padded(draft.format, draft.format === 'json' ? JSON.stringify(file) : stringify(file));
   const document = { ...id, file: 'file', format: draft.format as 'yaml', content };
-  const request = (): Promise<unknown> => importDocuments(world.client, [document], { env: id.env });
+  const request = (): Promise<unknown> =>
+    importDocuments(world.client, [document], { env: id.env, overwrite: true });
   if (!(await session.attempt(`import \n${content}`, request, isAmbiguous))) return;
   await session.observe();
   const given = new Map(leavesOf(values));

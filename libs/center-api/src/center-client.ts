@@ -134,6 +134,9 @@ export class CenterClient {
   /** Webhooks and their delivery state. */
   readonly webhooks = new WebhookClient({ get: this.get.bind(this), send: this.send.bind(this) });
 
+  /** The name in the option `author`. With authentication enabled, changes are recorded under the username instead. */
+  readonly authorName: string | undefined;
+
   private readonly transport: Transport;
   private readonly resolver: WriteResolver | undefined;
 
@@ -147,6 +150,7 @@ export class CenterClient {
 
   constructor(options: CenterClientOptions) {
     const { resolveLostResponses: resolve = false } = options;
+    this.authorName = options.author?.name;
     this.transport = new Transport(options);
     this.resolver =
       resolve === false

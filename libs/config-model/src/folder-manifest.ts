@@ -13,6 +13,8 @@ export interface ManifestDocument extends NamespaceId {
   /** The base namespaces, as `app/namespace`. */
   readonly extends: readonly string[];
   readonly isPublic?: boolean;
+  /** True when the release has no values, so that an import accepts its empty file. */
+  readonly isEmpty?: boolean;
   readonly description?: string;
 }
 
@@ -92,6 +94,7 @@ const fieldTypes = {
     app: 'string',
     namespace: 'string',
     isPublic: 'boolean?',
+    isEmpty: 'boolean?',
     description: 'string?',
   },
 } as const;

@@ -164,6 +164,7 @@ export {
   expandReferences,
   type References,
   variablesIncluding,
+  variablesWithReferences,
   variablesWithUnbraced,
 } from './pasted/env-references.js';
 export { envFileName, isEnvFile } from './pasted/env-file-name.js';
@@ -341,7 +342,7 @@ export { mergeKeys } from './declared/merge-keys.js';
 export { secretMask, SecretPaths } from './declared/secret-paths.js';
 export { editDistance, nearest } from './nearest.js';
 export { type OutputFormat, outputFormats, renderOutput } from './output/render-output.js';
-export { type EnvExport, renderEnvExport } from './output/env-export.js';
+export { type EnvExport, literalValuesHeader, renderEnvExport } from './output/env-export.js';
 export { isJsonContainer, keepsAsText, keepsJsonAsText, mayBeVariableText } from './editing/variable-text.js';
 export {
   booleanSpellings,

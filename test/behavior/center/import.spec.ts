@@ -206,16 +206,17 @@ describe('importing an archive', () => {
     const archive = fixture.zip({
       'PAY_GROUP/big.yaml': 'x'.repeat(2 ** 21),
       'PAY_GROUP/old.properties': Uint8Array.of(0x61, 0x3d, 0xb6, 0xcb),
-      'PAY_GROUP/rules.json': '[1]',
+      'PAY_GROUP/list.json': '[1]',
+      'PAY_GROUP/rules.json.txt': '[1]',
       [`PAY_GROUP/${long}`]: 'a=1\na=2\n',
     });
     const { code, text } = await fixture.import(archive, '--create', '--encoding', 'gbk');
     expect(code).toBe(2);
-    expect(text).toMatch(/rules\.json: imported as text.*rejected PAY_GROUP\/big\.yaml: .*limit of 512 KiB/s);
+    expect(text).toMatch(/rejected PAY_GROUP\/big\.yaml: .*limit of 512 KiB.*list\.json: .*add \.txt/s);
     await fixture.releaseAll();
     expect(await read(`PAY_GROUP/${long}`, 'a')).toEqual(['2']);
     expect(await read('PAY_GROUP/old.properties', 'a')).toEqual(['端']);
-    expect(await read('PAY_GROUP/rules.json', '')).toEqual(['[1]']);
+    expect(await read('PAY_GROUP/rules.json.txt', '')).toEqual(['[1]']);
   });
 
   it('gives applications the values that they read from Apollo', async () => {
@@ -296,25 +297,16 @@ describe('the plan', () => {
   beforeAll(() => importDocuments(fixture.api, [document], options));
 
   it.each([
-    [{ content: '[1]' }, /reset its readers/],
-    [{ content: '[1]', env: 'other' }, /reset its readers/],
+    [{ content: '[1]' }, /add \.txt/],
     [{ format: 'text' }, /reset its readers/],
     [{ namespace: 'x'.repeat(256) }, /255 bytes/],
     [{ extends: ['plan/missing'] }, /does not exist/],
     [{ app: 'other', extends: ['plan/a'] }, /not public/],
-    [{ namespace: 'b', format: 'properties', extends: ['plan/a'] }, /cannot extend/],
+    [{ namespace: 'b', format: 'properties', content: 'a=1', extends: ['plan/a'] }, /cannot extend/],
   ] as const)('rejects %j', async (change, reason) => {
     const { documents, rejected } = await planImport(fixture.api, [{ ...document, ...change }], options);
     expect(documents).toEqual([]);
     expect(rejected[0]?.reason).toMatch(reason);
-  });
-
-  it('warns when an empty file would replace released values', async () => {
-    const released = { ...document, env: 'dev', namespace: 'released' };
-    await importDocuments(fixture.api, [released], options);
-    await fixture.api.release({ env: 'dev', documents: [{ app: 'plan', namespace: 'released' }] });
-    const { documents } = await planImport(fixture.api, [{ ...released, content: '' }], options);
-    expect(documents[0]?.notices).toEqual(['the file is empty, so the draft removes all values']);
   });
 
   it('reports a format change of a draft that was never released', async () => {

@@ -79,7 +79,7 @@ describe('the notes of an import', () => {
     ['large.json', '{"pin": 98765432109876543210}'],
   ])('give the position of a number in %s, but not its digits', async (name, content) => {
     const { text } = await fixture.import(fixture.folder({ [`notes/${name}`]: content }), '--create');
-    expect(text).toMatch(/note: .*line 1, column \d+: the number/);
+    expect(text).toMatch(/rejected .*line 1, column \d+: the number/);
     expect(text).not.toContain('987654');
   });
 });
@@ -130,13 +130,13 @@ describe('import --expand', () => {
 
 describe('export as .env', () => {
   it('writes a new private file that dotenv and the import read unchanged, with secrets encrypted', async () => {
-    const plain = 'I18N=de\nno_proxy=a\nQ=`it\'s "$1"`\nPEM="a\\nb"\nDIR=C:\\\nEMPTY=\n';
-    await importText('out', `${plain}PIN=hunter2`, { secrets: ['PIN'] });
+    const plain = 'I18N=de\nno_proxy=a\nQ="it\'s"\nPEM="a\\nb"\nREF=${I18N}\nEMPTY=\n';
+    await importText('out', `${plain}PIN=hunter2`, { secrets: ['PIN'], expand: false });
     await expect(readEnvExport(fixture.api, idOf('out'))).rejects.toThrow('has no release');
     await fixture.releaseAll();
     const file = join(fixture.folder(), '.env');
     const { stderr } = await fixture.config('export', file, 'out/env');
-    expect(stderr).toMatch(/secrets stay encrypted: PIN\n.*a shell could misread or execute these: Q, DIR\n/);
+    expect(stderr).toMatch(/secrets stay encrypted: PIN\n/);
     const content = readFileSync(file, 'utf8');
     expect(dotenv.parse(content)).toEqual({ ...dotenv.parse(plain), PIN: expect.stringMatching(/^enc:v1:/) });
     expect(statSync(file).mode & 0o777).toBe(0o600);
@@ -144,6 +144,14 @@ describe('export as .env', () => {
     expect((await fixture.api.namespace(idOf('out'))).draft).toBeNull();
     const again = await fixture.config('export', file, 'out/env');
     expect(again).toMatchObject({ code: 2, stderr: expect.stringContaining('already exists') });
+  });
+
+  it('writes nothing if a shell would execute a value', async () => {
+    await importText('unsafe', `Q="it's $(date)"`);
+    await fixture.releaseAll();
+    const { code, stdout, stderr } = await fixture.config('export', '-', 'unsafe/env');
+    expect([code, stdout.toString()]).toEqual([2, '']);
+    expect(stderr).toMatch(/'Q' contains a single quote.*nothing was exported.*export the app to a folder/);
   });
 
   it('includes inherited values only on request', async () => {

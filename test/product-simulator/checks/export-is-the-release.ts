@@ -29,12 +29,16 @@ export class ExportIsTheRelease extends Checker {
     const { env, name, user, effective, file } = exported;
     const subject = `the export of ${env}/${name}`;
     if (file === undefined) {
-      if (!this.hasFailedRequest) this.report('export-fails', `${subject} fails, but no request did`);
+      const mayFail = this.states.some((state) => hasUnquotableValue(expectedOf(state, exported, [])));
+      if (!this.hasFailedRequest && !mayFail)
+        this.report('export-fails', `${subject} fails, but no request did`);
       return;
     }
     for (const base of effective ? file.missingBases : [])
       if (hasRoleIn(user, base)) this.report('export-omits-base', `${subject} omits ${base} for ${user}`);
     const actual = dotenv.parse(file.content);
+    if (hasUnquotableValue(actual))
+      this.report('wrong-export', `${subject} has a value that a shell misreads`);
     const deviations = this.states.map((state) => {
       const expected = expectedOf(state, exported, file.missingBases);
       return Object.keys({ ...expected, ...actual }).filter((each) => actual[each] !== expected[each]);
@@ -42,6 +46,11 @@ export class ExportIsTheRelease extends Checker {
     if (deviations.every(({ length }) => length > 0))
       this.report('wrong-export', `${subject} differs from the release at ${deviations.at(-1)!.join(', ')}`);
   }
+}
+
+/** A shell and dotenv share no quoting for such a value, so the export rejects it. */
+function hasUnquotableValue(variables: Readonly<Record<string, string>>): boolean {
+  return Object.values(variables).some((text) => text.includes("'") && /["$`\\]/.test(text));
 }
 
 function expectedOf(

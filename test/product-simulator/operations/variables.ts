@@ -8,7 +8,7 @@ import { patch } from './drafts.js';
 import { importFile } from './imports.js';
 import { kind, type Kinds, sometimes } from './operation.js';
 
-/** Each needs other quotes in a `.env` file. */
+/** Each tests the quoting of a `.env` file. Inside JSON, the single quote makes the export fail. */
 const remarks = ['none', "it's #1", 'two\nlines', '${HOST} \\'];
 
 /** Exports a namespace through the code of the CLI and the console. */

@@ -1,3 +1,4 @@
+import { type ImportChoice } from '@conclave/center-api/archive';
 import { isEnvFile } from '@conclave/config-model';
 import { useMutation } from '@tanstack/react-query';
 import { useState } from 'react';
@@ -16,6 +17,21 @@ interface Choice extends ImportSettings {
 }
 
 type OnProgress = (done: number, total: number) => void;
+
+const choiceSettings: Readonly<Record<ImportChoice, ImportSettings>> = {
+  env: { isDefaultEnv: false },
+  overwrite: { overwrite: true },
+  expand: { expand: true, expandAll: true },
+  'no-expand': { expand: false, expandAll: false },
+};
+
+/** A decision about one file does not apply to the next one. */
+const undecided: ImportSettings = {
+  isDefaultEnv: true,
+  overwrite: false,
+  expand: undefined,
+  expandAll: undefined,
+};
 
 async function preview(
   env: string,
@@ -42,6 +58,7 @@ async function preview(
   const { documents, rejected } = await planImport(center(), source.documents, {
     env,
     create: true,
+    overwrite: settings.overwrite,
     onProgress,
   });
   return { ...source, documents, rejected: [...source.rejected, ...rejected] };
@@ -83,7 +100,10 @@ export function ImportArchive({ env, onClose }: { readonly env: string; readonly
     <section className="panel" style={{ marginBottom: 16 }} aria-label={say('importTitle')}>
       <div className="head row">
         <h2 className="grow">{say('importTitle')}</h2>
-        <FileButton disabled={importing.isPending} onChoose={(file) => choose({ ...choice, file })} />
+        <FileButton
+          disabled={importing.isPending}
+          onChoose={(file) => choose({ ...choice, ...undecided, file })}
+        />
         <button type="button" className="button quiet" onClick={onClose}>
           {say(importing.isSuccess ? 'importClose' : 'cancel')}
         </button>
@@ -94,7 +114,13 @@ export function ImportArchive({ env, onClose }: { readonly env: string; readonly
         {isEnvFile(choice.file?.name ?? '') && <EnvFileFields {...fields} />}
         <Failure error={opening.error ?? importing.error} />
         {opening.isPending && <p role="status">{say('importChecking', progress)}</p>}
-        {shown !== undefined && <ImportPreview {...shown} />}
+        {shown !== undefined && (
+          <ImportPreview
+            {...shown}
+            env={env}
+            onChoose={(chosen) => fields.onChange(choiceSettings[chosen])}
+          />
+        )}
         {shown !== undefined && count > 0 && !importing.isSuccess && (
           <RequestedDrafts names={drafted(shown)}>
             <WriteButton

@@ -1,20 +1,45 @@
-import { type ImportPlan, type ImportSource, type ListedFile } from '@conclave/center-api/archive';
+import {
+  type ImportChoice,
+  type ImportPlan,
+  type ImportSource,
+  type ListedFile,
+} from '@conclave/center-api/archive';
 import { useReasonText } from '../parts/failure.js';
 import { useTexts } from '../texts/texts.js';
 
 export type Preview = ImportPlan & Pick<ImportSource, 'skipped' | 'notices'>;
 
+interface PreviewProps extends Preview {
+  readonly env: string;
+  readonly onChoose: (choice: ImportChoice) => void;
+}
+
 /** Lists every file with its result. Rejected files come first, because they need action. */
-export function ImportPreview({ documents, rejected, skipped, notices }: Preview) {
+export function ImportPreview({
+  documents,
+  rejected,
+  skipped,
+  notices,
+  env: pageEnv,
+  onChoose,
+}: PreviewProps) {
   const { say } = useTexts();
   const reasonText = useReasonText();
   const isEmpty = documents.length + rejected.length === 0;
+  const offered = new Set(rejected.flatMap(({ choices = [] }) => choices));
   const cleartext = documents.flatMap(({ cleartextSecrets = [] }) => cleartextSecrets);
   return (
     <>
       {(isEmpty || rejected.length > 0) && (
-        <div className="notice bad" role="alert">
-          {isEmpty ? say('importEmpty') : say('importRejected', { count: rejected.length })}
+        <div className="notice bad row" style={{ flexWrap: 'wrap' }} role="alert">
+          <span className="grow">
+            {isEmpty ? say('importEmpty') : say('importRejected', { count: rejected.length })}
+          </span>
+          {[...offered].map((choice) => (
+            <button key={choice} type="button" className="button" onClick={() => onChoose(choice)}>
+              {say(`importChoice_${choice}`, { env: pageEnv })}
+            </button>
+          ))}
         </div>
       )}
       {cleartext.length > 0 && (
@@ -61,12 +86,13 @@ export function ImportPreview({ documents, rejected, skipped, notices }: Preview
 
 function FileRow({ file, reason, result }: ListedFile & { readonly result: 'rejected' | 'skipped' }) {
   const { say } = useTexts();
+  const reasonText = useReasonText();
   return (
     <tr>
       <td style={{ color: result === 'rejected' ? 'var(--bad)' : undefined }}>{say(`import_${result}`)}</td>
       <td />
       <td className="mono">{file}</td>
-      <td className="small dim">{reason}</td>
+      <td className="small dim">{reasonText(reason)}</td>
     </tr>
   );
 }

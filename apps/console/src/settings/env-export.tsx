@@ -19,20 +19,16 @@ export function EnvExportPanel({
   const [effective, setEffective] = useState(false);
   const exporting = useMutation({ mutationFn: () => downloadEnvFile(name, effective) });
   if (current === null || current.format === 'text') return null;
-  const { missingBases = [], unportable = [] } = exporting.data ?? {};
-  const listed = (names: readonly string[]): { names: string } => ({
-    names: names.join(say('listSeparator')),
-  });
+  const { missingBases = [] } = exporting.data ?? {};
   return (
     <section className="panel">
       <h2>{say('export')}</h2>
       <div className="body">
         <p className="dim">{say('exportEnvText')}</p>
         <Failure error={exporting.error} />
-        {missingBases.length + unportable.length > 0 && (
+        {missingBases.length > 0 && (
           <div className="notice" role="status">
-            {missingBases.length > 0 && <div>{say('exportEnvMissingBases', listed(missingBases))}</div>}
-            {unportable.length > 0 && <div>{say('exportEnvUnportable', listed(unportable))}</div>}
+            {say('exportEnvMissingBases', { names: missingBases.join(say('listSeparator')) })}
           </div>
         )}
         <div className="row" style={{ flexWrap: 'wrap', gap: '8px 20px', marginTop: 12 }}>

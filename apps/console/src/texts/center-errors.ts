@@ -72,6 +72,14 @@ const messages: Readonly<Record<string, string>> = {
   'the release that {name} had at that time…has been undone; …':
     '{name} 当时的版本已被撤销。请选择该版本之前或撤销之后的时间',
   'the release that {name} had at that time…was not approved': '{name} 当时的版本未经审批',
+  'it has no values, and would remove the released values of {name}; …':
+    '文件中没有任何配置，导入将删除 {name} 已发布的配置。请检查生成该文件的步骤；如需清空，请直接编辑该命名空间。',
+  'the draft of {name} has unreleased changes by {authors}; release or discard that draft…':
+    '{name} 的草稿中有 {authors} 未发布的变更。请先发布或丢弃该草稿，或选择覆盖。',
+  'its name suggests the environment {named}, but the default is {env}; …':
+    '文件名表明它属于 {named} 环境，而当前环境是 {env}。请切换环境，或确认导入到 {env}。',
+  'it has references to its own variables in {names}; …':
+    '{names} 引用了文件中的其他变量。请选择展开引用，或将其保留为文本。',
   'replaces an unreleased draft by {name}': '将覆盖 {name} 未发布的草稿',
   "there is no namespace '{name}' in '{env}'; …": '{env} 环境中没有命名空间 {name}，请检查名称。',
   "…: '{name}' is not a name; it has 1 to 63 of a-z, 0-9, …":

@@ -29,6 +29,10 @@ export const importEn = {
   imported_one: '{{count, number}} document is drafted. Review it, then release it.',
   imported_other: '{{count, number}} documents are drafted. Review them, then release them.',
   importClose: 'Close',
+  importChoice_env: 'Import into {{env}}',
+  importChoice_overwrite: 'Replace drafts by other authors',
+  importChoice_expand: 'Expand references',
+  'importChoice_no-expand': 'Keep references as text',
   import_new: 'New',
   import_changed: 'Changed',
   import_same: 'Unchanged',
@@ -40,8 +44,6 @@ export const importEn = {
     'Download the current release as a .env file. The draft is not included, and secrets stay encrypted.',
   exportEnvEffective: 'Include inherited values',
   exportEnvMissingBases: 'The file does not include the values inherited from {{names}}.',
-  exportEnvUnportable:
-    'Load the file with dotenv. A shell could misread or execute these variables: {{names}}',
 } as const;
 
 export const importZh: Readonly<Record<keyof typeof importEn, string>> = {
@@ -74,6 +76,10 @@ export const importZh: Readonly<Record<keyof typeof importEn, string>> = {
   imported_one: '{{count, number}} 个文件已放入草稿，确认后再发布。',
   imported_other: '{{count, number}} 个文件已放入草稿，确认后再发布。',
   importClose: '关闭',
+  importChoice_env: '导入到 {{env}}',
+  importChoice_overwrite: '覆盖其他作者的草稿',
+  importChoice_expand: '展开引用',
+  'importChoice_no-expand': '将引用保留为文本',
   import_new: '新增',
   import_changed: '有变更',
   import_same: '无变化',
@@ -84,5 +90,4 @@ export const importZh: Readonly<Record<keyof typeof importEn, string>> = {
   exportEnvText: '将当前发布的版本下载为 .env 文件。不包含草稿，敏感信息保持加密。',
   exportEnvEffective: '包含继承的值',
   exportEnvMissingBases: '文件不包含继承自 {{names}} 的值。',
-  exportEnvUnportable: '请使用 dotenv 加载此文件。Shell 可能误读或执行以下变量：{{names}}',
 };

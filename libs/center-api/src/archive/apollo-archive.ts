@@ -1,5 +1,5 @@
 import { renderDocument } from '@conclave/config-model';
-import { DocumentRejection, formatNamed } from './archived-document.js';
+import { type ArchivedDocument, DocumentRejection, formatNamed } from './archived-document.js';
 import { type SourceReading } from './source-reading.js';
 
 /**
@@ -50,6 +50,31 @@ export function readApolloDocuments(
     else if (!metadata.test(file)) readDocument(reading, file);
   }
   return declarations;
+}
+
+/**
+ * Reads the file that the Export button of a namespace saves: a list of items under a name such as
+ * `application.properties` or `redis.yml`. Returns undefined for any other file.
+ *
+ * @throws DocumentRejection
+ */
+export function apolloButtonExport(document: ArchivedDocument): ArchivedDocument | undefined {
+  const { file, namespace, format, content } = document;
+  const isProperties = format === 'properties';
+  if (!isItemList(content, isProperties)) return undefined;
+  // As in an archive, the extension of any other format is a part of the namespace's name.
+  const extension = isProperties ? '' : file.slice(file.lastIndexOf('.'));
+  return {
+    ...document,
+    namespace: namespace + extension,
+    content: contentOf(content, isProperties),
+    isFromApollo: true,
+  };
+}
+
+/** In the other formats, a list of objects is valid content, so only a field of Apollo's items identifies them. */
+function isItemList(text: string, isProperties: boolean): boolean {
+  return /^\s*\[\s*[{\]]/.test(text) && (isProperties || text.includes('"lineNum"'));
 }
 
 function readDocument(reading: SourceReading, file: string): void {
@@ -109,8 +134,7 @@ function checkPlainText(text: string, json: unknown, isProperties: boolean): voi
   const remedy = 'export it from Apollo again';
   if (isProperties && /^\s*\{\s*["}]/.test(text))
     throw new DocumentRejection(`${expected}, but found a JSON object; ${remedy}`);
-  const isItemList = /^\s*\[\s*\{/.test(text) && (isProperties || text.includes('"lineNum"'));
-  if (!isItemList && !(isProperties && Array.isArray(json))) return;
+  if (!isItemList(text, isProperties) && !(isProperties && Array.isArray(json))) return;
   const problem =
     json === undefined ? 'the JSON is invalid or truncated' : 'an item has no string key or value';
   throw new DocumentRejection(`${expected}, but ${problem}; ${remedy}`);

@@ -96,6 +96,12 @@ describe("an export of Nacos's console", () => {
     expect(documents[1]).toMatchObject({ app: 'DEFAULT_GROUP', description: 'who may' });
   });
 
+  it('takes the format from the extension if the type is text', () => {
+    const metadata = 'metadata:\n- dataId: billing.yaml\n  group: DEFAULT_GROUP\n  type: text\n';
+    const { documents } = readArchive(zipped({ ...files, '.metadata.yml': metadata }), 'dev');
+    expect(documents[0]).toMatchObject({ namespace: 'billing.yaml', format: 'yaml' });
+  });
+
   it('is also read in the old format, and when a Mac has packed it again inside a folder', () => {
     const again = Object.fromEntries(
       Object.entries({ ...files, '.meta.yml': 'DEFAULT_GROUP.billing~yaml.app=shop\r\n' }).map(

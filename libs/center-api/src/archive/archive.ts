@@ -4,11 +4,17 @@ import { type CenterClient } from '../center-client.js';
 import { CenterError } from '../failure.js';
 import { type ApolloDeclaration, readApolloDocuments } from './apollo-archive.js';
 import { storedBases, withInheritance } from './apollo-inheritance.js';
-import { type Archive, type DocumentRejection, type ImportSource } from './archived-document.js';
+import {
+  type Archive,
+  type ArchivedDocument,
+  type DocumentRejection,
+  type ImportSource,
+} from './archived-document.js';
 import { type EnvFileOptions, readEnvDocument } from './env-document.js';
 import { checkEncoding, type EncodingOptions } from './file-text.js';
 import { type FolderOptions, readFolderDocuments } from './folder-archive.js';
 import { readNacosDocuments } from './nacos-archive.js';
+import { checkNamedEnvironment } from './named-environment.js';
 import {
   checkFileCount,
   checkSourceSize,
@@ -22,6 +28,8 @@ import { SourceReading } from './source-reading.js';
 import { damagedZip, entryPath, isZip, zipFiles } from './zip-files.js';
 
 export interface SourceOptions extends FolderOptions, LayoutHints, EncodingOptions, EnvFileOptions {
+  /** The user has not chosen `env`, so the name of a single file must not contradict it. */
+  readonly isDefaultEnv?: boolean | undefined;
   readonly onProgress?: (done: number, total: number) => void;
 }
 
@@ -59,15 +67,32 @@ export async function readSource(
   const layout = layoutOf(paths, options);
   const envFile = chosenEnvFile(paths, layout, options);
   const needed = files.filter(({ path }) => path === envFile || isNeeded(path, layout));
-  const reading = new SourceReading(await readFiles(needed, options.onProgress), options);
+  const checked =
+    layout.kind === 'folder' ? needed.map((file) => withEnvCheck(center, file, options)) : needed;
+  const reading = new SourceReading(await readFiles(checked, options.onProgress), options);
   if (envFile !== undefined) readEnvDocument(reading, envFile, options);
   const declarations = envFile === undefined ? readDocuments(reading, paths, layout, options) : [];
   const { documents, skipped, rejected } = reading;
-  const notices = [...layout.notices, ...needed.flatMap(({ notice }) => notice ?? [])];
-  const source = { kind: layout.kind, documents, skipped, rejected, notices };
-  if (layout.kind !== 'apollo') return source;
-  const stored = await storedBases(center, documents, options.env);
-  return { ...source, documents: withInheritance(documents, declarations, stored) };
+  const source = { kind: layout.kind, documents, skipped, rejected, notices: layout.notices };
+  const isApollo = ({ isFromApollo }: ArchivedDocument): boolean =>
+    layout.kind === 'apollo' || isFromApollo === true;
+  const fromApollo = documents.filter(isApollo);
+  if (fromApollo.length === 0) return source;
+  const stored = await storedBases(center, fromApollo, options.env);
+  const others = documents.filter((document) => !isApollo(document));
+  return { ...source, documents: [...others, ...withInheritance(fromApollo, declarations, stored)] };
+}
+
+/** Checks the name of a single file when it is read. A path such as `shop/prod/mail.json` chooses its environment. */
+function withEnvCheck(center: CenterClient, file: SourceFile, options: SourceOptions): SourceFile {
+  if (options.isSingleFile !== true || options.isDefaultEnv !== true || file.path.split('/').length > 2)
+    return file;
+  const read = async (): Promise<Uint8Array> => {
+    const existing = (await center.envs()).map(({ name }) => name);
+    checkNamedEnvironment(file.path, options.env, existing);
+    return file.read();
+  };
+  return { ...file, read };
 }
 
 /** In a folder or an archive, a `.env` file is more likely a leftover with credentials than a document. */

@@ -19,6 +19,10 @@ export interface ArchivedDocument {
   readonly description?: string;
   /** Present when the manifest of a Conclave export lists the document. */
   readonly exported?: { readonly isProduction?: boolean; readonly appDescription?: string };
+  /** True when the manifest records that the exported release had no values. */
+  readonly isExportedEmpty?: boolean;
+  /** True for a file in a folder that was saved by the Export button of an Apollo namespace. */
+  readonly isFromApollo?: boolean;
   /** Present for a `.env` file: its values by name. The import renders them in the format of the namespace. */
   readonly variables?: ReadonlyMap<string, string>;
   /** Present when the references of a `.env` file were expanded. */
@@ -31,10 +35,14 @@ export interface ArchivedDocument {
   readonly notices?: readonly string[];
 }
 
+/** A decision of the user that resolves a rejection. The console offers each one as a button. */
+export type ImportChoice = 'env' | 'overwrite' | 'expand' | 'no-expand';
+
 /** A file that is not imported. */
 export interface ListedFile {
   readonly file: string;
   readonly reason: string;
+  readonly choices?: readonly ImportChoice[];
 }
 
 export const layouts = ['apollo', 'nacos', 'folder'] as const;
@@ -59,6 +67,17 @@ export interface ImportSource extends Archive {
 /** One document cannot be imported. The others are not affected. */
 export class DocumentRejection extends Error {
   override readonly name = 'DocumentRejection';
+
+  constructor(
+    message: string,
+    private readonly choices?: readonly ImportChoice[],
+  ) {
+    super(message);
+  }
+
+  listed(file: string): ListedFile {
+    return { file, reason: this.message, ...(this.choices && { choices: this.choices }) };
+  }
 }
 
 const formats: ReadonlyMap<string, DocumentFormat> = new Map([

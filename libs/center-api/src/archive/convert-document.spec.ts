@@ -29,10 +29,8 @@ describe('convertDocument', () => {
     ['several YAML documents', 'yaml', 'a: 1\n---\nb: 2\n'],
     ['a custom tag', 'yaml', 'a: !SHARDING x\n'],
     ['a number with a leading zero', 'yaml', 'zip: 01067\n'],
-  ])('keeps %s as text', (_, format, content) => {
-    const converted = convertDocument({ format, content });
-    expect(converted).toMatchObject({ format: 'text', content });
-    expect(converted.textReason).toMatch(/^line \d/);
+  ])('rejects %s, which has no keys, with the remedy', (_, format, content) => {
+    expect(() => convertDocument({ format, content })).toThrow(/^line \d.*split the file, or add \.txt/);
   });
 
   it.each<readonly [...Row, RegExp]>([
@@ -42,6 +40,7 @@ describe('convertDocument', () => {
     ['a duplicate YAML key', 'yaml', 'a: 1\na: 2\n', /duplicate key/],
     ['an alias without an anchor', 'yaml', 'a: *b\n', /no anchor/],
     ['a malformed escape', 'properties', 'a=C:\\users\n', /four hexadecimal/],
+    ['JSON in properties', 'properties', '{\n"a": 1\n}', /extension \.json/],
     ['NUL characters', 'properties', 'a\0=\x001\0', /utf-16le/],
     ['600 KiB', 'text', 'x'.repeat(600 * 1024), /limit of 512 KiB/],
     ['20,000 levels', 'json', '['.repeat(20_000) + ']'.repeat(20_000), /100/],

@@ -18,8 +18,6 @@ import { documentTooLarge } from './source-files.js';
 /** A document that can be released. */
 export interface ConvertedDocument extends DocumentText {
   readonly notices: readonly string[];
-  /** Present when the document is valid but became text: the reason why it has no keys. */
-  readonly textReason?: string;
 }
 
 type IsSecret = (path: string) => boolean;
@@ -36,11 +34,11 @@ const rewrites: Readonly<Record<DocumentFormat, readonly [Rewrite, string] | und
   text: undefined,
 };
 
-/** Errors of the strict parsers that their formats' general parsers do not report. */
-const ambiguity = /^line \d+, column \d+: (?:duplicate key|the alias |the merge key)/;
+/** The properties parser would read each line of a JSON document as a key. */
+const jsonStart = /^\s*(?:\{\s*["}]|\[\s*[{"\]])/;
 
 /**
- * @param wasReleased true for an export. Its readers saw keys, so it never becomes text.
+ * @param wasReleased true for an export. It keeps the values that its readers saw.
  * @param isSecret selects the paths whose values must not end up in a comment, which is never encrypted.
  * @throws DocumentRejection
  */
@@ -52,6 +50,8 @@ export function convertDocument(
   const { format } = given;
   checkSize(given.content);
   if (!wasReleased) checkNoNul(given.content);
+  if (!wasReleased && format === 'properties' && jsonStart.test(given.content))
+    throw new DocumentRejection('it contains JSON, not properties; give it the extension .json');
   // The YAML library, which the steps below use, does not treat a single carriage return as a line ending.
   const content = format === 'yaml' ? given.content.replace(/\r(?!\n)/g, '\n') : given.content;
   const first = problemOf(format, content);
@@ -64,8 +64,9 @@ export function convertDocument(
   const notices = rewritten === content ? [] : [notice];
   if (problem === undefined) return { format, content: rewritten, notices };
   if (wasReleased) return corrected({ format, content }, problem);
-  if (ambiguity.test(problem) || !isValid(format, rewritten)) throw new DocumentRejection(problem);
-  return { format: 'text', content: rewritten, notices, textReason: problem };
+  throw new DocumentRejection(
+    `${problem}; correct or split the file, or add .txt to its name to import it as text without keys`,
+  );
 }
 
 export function isReadAsKeys(document: DocumentText): boolean {
@@ -112,18 +113,6 @@ function corrected({ format, content }: DocumentText, problem: string): Converte
     return { format, content: rendered, notices: [notice] };
   } catch (error) {
     throw error instanceof ConfigModelError ? new DocumentRejection(problem) : error;
-  }
-}
-
-function isValid(format: DocumentFormat, content: string): boolean {
-  if (format === 'yaml') return yamlDocuments(content).every(({ errors }) => errors.length === 0);
-  try {
-    // Every text is valid properties, except for a malformed escape.
-    if (format === 'properties') propertyLines(content);
-    else JSON.parse(content);
-    return format === 'json' || !/\\u(?![0-9a-fA-F]{4})/.test(content.replaceAll('\\\\', ''));
-  } catch {
-    return false;
   }
 }
 

@@ -47,12 +47,11 @@ describe('a .env file', () => {
     expect((await read('pay/prod/.env', 'A=1', options)).documents).toMatchObject([{ app: 'pay' }]);
     expect((await read('pay/dev/.env', 'A=1', options)).rejected[0]?.reason).toContain('--env dev');
     expect((await read('.env', 'A=1', options)).rejected[0]?.reason).toContain('--app');
-    expect((await read('.env.staging')).documents[0]?.notices?.[0]).toContain('suggests staging');
   });
 
   it.each(['utf8', 'utf16le'] as const)('is read as Windows saves it in %s', async (encoding) => {
     const bytes = Buffer.from('\uFEFFexport A=é\r\nB="x\r\ny"\r\nC=1\r\nC=${A}\r\n', encoding);
-    const [document] = (await read('.env', bytes)).documents;
+    const [document] = (await read('.env', bytes, { expand: false })).documents;
     expect(Object.fromEntries(document!.variables!)).toEqual({ A: 'é', B: 'x\ny', C: '${A}' });
     expect(document!.notices).toEqual([
       expect.stringMatching(/^repeated.*: C$/),
@@ -65,6 +64,9 @@ describe('a .env file', () => {
     ['A=hunter2', ['a'], 'does not set a'],
     ['A=hunter2', ['A=hunter2'], 'names without values'],
     ['A=hunter2', ['hunter2'], 'names without values'],
+    ['A=hunter2#x', [], "'#' would cut off the value of A"],
+    ['A=hunter2\nB=${A}', [], 'its own variables in B'],
+    ['A=hunter2\nB=$A', [], 'its own variables in B'],
     ['A\0=\0', [], 'utf-16le'],
   ])('%j with the secrets %j is rejected without its values', async (text, secrets, reason) => {
     const { documents, rejected } = await read('.env', text, { secrets });
@@ -74,7 +76,7 @@ describe('a .env file', () => {
   });
 
   it.each([
-    [{}, '$HOST', [/--expand-all.*: URL$/]],
+    [{ expand: false }, '$HOST', []],
     [{ expand: true }, '$HOST', [/--expand-all.*: URL$/]],
     [{ expandAll: true }, 'db', [/^expands.*: URL$/, /does not set that name.*: PIN$/]],
   ])(

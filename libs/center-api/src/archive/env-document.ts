@@ -10,10 +10,11 @@ import {
   expandReferences,
   isSealed,
   likelySecrets,
+  literalValuesHeader,
   parseEnvFile,
   pathSegment,
   placeOf,
-  variablesWithUnbraced,
+  variablesWithReferences,
 } from '@conclave/config-model';
 import { type ArchivedDocument, DocumentRejection } from './archived-document.js';
 import { checkNoNul } from './convert-document.js';
@@ -26,7 +27,10 @@ export interface EnvFileOptions {
   readonly namespace?: string | undefined;
   /** The variables of a `.env` file that are encrypted before they are stored. */
   readonly secrets?: readonly string[] | undefined;
-  /** Replaces `${NAME}` in a `.env` file with the value that the same file gives it. */
+  /**
+   * Replaces `${NAME}` in a `.env` file with the value that the same file gives it. False keeps it as text. Without a
+   * choice, such a file is rejected.
+   */
   readonly expand?: boolean | undefined;
   /** Implies `expand`, and also replaces `$NAME` if the file sets that name. */
   readonly expandAll?: boolean | undefined;
@@ -43,7 +47,7 @@ export function readEnvDocument(
   options: FolderOptions & EnvFileOptions,
 ): void {
   reading.read(file, (text) => {
-    const { stem = '', suffix = '' } = envFileName(file) ?? {};
+    const { stem = '' } = envFileName(file) ?? {};
     // The files of all environments belong in one namespace.
     const named = /^(?:\.|$)/.test(stem) || isEnvName(stem, [options.env]) ? defaultNamespace : stem;
     const id = placeOfEnvFile(file, options);
@@ -60,7 +64,7 @@ export function readEnvDocument(
       ...(parsed.references && { references: parsed.references }),
       encrypt: chosen.filter((name) => !isSealed(parsed.values.get(name)!)),
       cleartextSecrets: likelySecrets(parsed.values, chosen),
-      notices: [...envNotices([stem, ...suffix.split('.')], id.env), ...valueNotices(parsed, chosen)],
+      notices: valueNotices(parsed, chosen),
     };
   });
 }
@@ -88,13 +92,34 @@ function placeOfEnvFile(file: string, { app, env, onlyEnv }: FolderOptions): { e
   return place.id;
 }
 
-function parse(text: string, { expand = false, expandAll = false }: EnvFileOptions): ParsedFile {
+function parse(text: string, { expand, expandAll = false }: EnvFileOptions): ParsedFile {
   checkNoNul(text);
   return rejecting(() => {
     const file = parseEnvFile(text);
     checkNoDotenvxCiphertext(file.values);
-    return expand || expandAll ? { ...file, ...expandReferences(file.values, expandAll) } : file;
+    checkNotTruncated(file);
+    if (expand === true || expandAll) return { ...file, ...expandReferences(file.values, expandAll) };
+    if (expand === undefined && !text.startsWith(literalValuesHeader)) checkNoReferences(file);
+    return file;
   });
+}
+
+/** dotenv ends a value such as `abc#def` at the `#`, but a shell and Compose do not. */
+function checkNotTruncated({ truncated }: EnvFile): void {
+  if (truncated.length === 0) return;
+  throw new DocumentRejection(
+    `an unquoted '#' would cut off the value of ${truncated.join(', ')}; put the value in quotes, or a space before the comment`,
+  );
+}
+
+/** Some loaders expand references and others do not, so only the user knows what the application reads. */
+function checkNoReferences({ values }: EnvFile): void {
+  const names = variablesWithReferences(values);
+  if (names.length === 0) return;
+  throw new DocumentRejection(
+    `it has references to its own variables in ${names.join(', ')}; expand them (--expand, or --expand-all to include $NAME), or keep them as text (--no-expand)`,
+    ['expand', 'no-expand'],
+  );
 }
 
 function render(format: DocumentFormat, values: ReadonlyMap<string, string>): string {
@@ -126,23 +151,12 @@ function checkChosen(values: ReadonlyMap<string, string>, chosen: readonly strin
   );
 }
 
-/** A file's name never selects the environment, so that a staging job cannot write production drafts. */
-function envNotices(nameParts: readonly string[], env: string): string[] {
-  const suggested = nameParts.find((part) => part !== 'local' && isEnvName(part, []));
-  if (suggested === undefined || env.toLowerCase().includes(suggested.toLowerCase().slice(0, 3))) return [];
-  return [
-    `its name suggests ${suggested}, but the environment is ${env}; to change that, select another (--env)`,
-  ];
-}
-
 function valueNotices(file: ParsedFile, chosen: readonly string[]): string[] {
-  const { values, repeated, truncated, references, unresolved = [] } = file;
-  const unbraced = file.unbraced ?? variablesWithUnbraced(values, 'set');
+  const { values, repeated, references, unbraced = [], unresolved = [] } = file;
   const notices: readonly (readonly [string, readonly string[]])[] = [
     ['repeated names keep their last value', repeated],
-    ["an unquoted '#' starts a comment; if it belongs to the value, add quotes", truncated],
     [
-      'without expansion (--expand), references to other variables stay text',
+      'references stay text',
       [...values.keys()].filter((name) => references === undefined && /\$\{\w/.test(values.get(name)!)),
     ],
     ['expands the references once, so these do not follow later changes', [...(references?.keys() ?? [])]],

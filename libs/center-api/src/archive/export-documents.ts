@@ -12,6 +12,7 @@ import { allows } from '../access.js';
 import { type NamespaceSummary } from '../catalogue.js';
 import { type CenterClient } from '../center-client.js';
 import { CenterError } from '../failure.js';
+import { isEmptyDocument } from './draft-guards.js';
 import { checkRole } from './permissions.js';
 
 /** A file of an export, with its path in the layout that `conclave dev` and imports read. */
@@ -71,7 +72,8 @@ export async function readExport(center: CenterClient, options: ExportOptions): 
     const file = paths.assign(id, current.format);
     const bases = current.extends.map((base) => refText(parseRef(base)));
     documents.push({ file, content: fileTextOf(current.content) });
-    entries.push({ file, ...id, extends: bases, isPublic, ...described(description) });
+    const emptiness = isEmptyDocument(current) && { isEmpty: true };
+    entries.push({ file, ...id, extends: bases, isPublic, ...emptiness, ...described(description) });
     onProgress?.(documents.length, released.length);
   }
   const exportedApps = new Set(entries.map(({ app }) => app));

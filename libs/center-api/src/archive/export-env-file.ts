@@ -1,4 +1,11 @@
-import { type EnvExport, parseRef, refText, renderEnvExport } from '@conclave/config-model';
+import {
+  type DocumentText,
+  type EnvExport,
+  parseRef,
+  refText,
+  renderEnvExport,
+  UnrepresentableError,
+} from '@conclave/config-model';
 import { type CenterClient } from '../center-client.js';
 import { CenterError } from '../failure.js';
 import { type NamespaceName } from '../namespace.js';
@@ -16,7 +23,7 @@ export interface EnvFileExport extends EnvExport {
  * another team's public namespace is not exported.
  *
  * @param effective includes the inherited values, which an import of the file would turn into the namespace's own.
- * @throws CenterError, UnrepresentableError (rejects)
+ * @throws CenterError (rejects)
  */
 export async function readEnvExport(
   center: CenterClient,
@@ -36,8 +43,18 @@ export async function readEnvExport(
   }
   const merged = effective ? await center.effective(name, 'current') : undefined;
   return {
-    ...renderEnvExport(merged ?? current),
+    ...rendered(merged ?? current),
     hasDraft: draft !== null,
     missingBases: (merged?.hiddenBases ?? current.extends.map(parseRef)).map(refText),
   };
+}
+
+function rendered(document: DocumentText): EnvExport {
+  try {
+    return renderEnvExport(document);
+  } catch (error) {
+    if (!(error instanceof UnrepresentableError)) throw error;
+    const message = `${error.summary}; nothing was exported; change these keys or values, or export the app to a folder`;
+    throw new CenterError({ code: 'invalid', message }, { cause: error });
+  }
 }

@@ -4,7 +4,7 @@ import { invalidSource } from './source-files.js';
 
 export interface FileText {
   readonly text: string;
-  /** Present when the text was converted, or could be read in two ways. */
+  /** Present when the text was converted. */
   readonly notice?: string;
 }
 
@@ -53,8 +53,8 @@ export function fileText(bytes: Uint8Array, options: EncodingOptions): FileText 
   return { text, notice: `converted from ${encoding} to UTF-8` };
 }
 
-/** Chooses between two readings of bytes that are valid UTF-8. @throws DocumentRejection */
-export function chosenText(
+/** Reads bytes that are valid UTF-8. @throws DocumentRejection if they have another meaning in the given encoding. */
+function chosenText(
   bytes: Uint8Array,
   utf8: string,
   { encoding, forceEncoding = false }: EncodingOptions,
@@ -67,26 +67,10 @@ export function chosenText(
     throw new DocumentRejection(`it is UTF-8, not ${encoding}; import it without --force-encoding`);
   }
   // Almost any bytes are valid UTF-16.
-  if (other === undefined || /^utf-?16/i.test(encoding)) return { text: utf8 };
-  const at = utf8.search(/\P{ASCII}/u);
-  if (at < 0) return { text: utf8 };
-  // The characters may belong to a secret, so the notice gives only their position.
-  const lines = utf8.slice(0, at).split(/\r\n?|\n/);
-  const difference = `which differs at line ${lines.length}, column ${lines.at(-1)!.length + 1}`;
-  if (isAccidentalUtf8(utf8, other)) {
-    const notice = `read as ${encoding}, but also valid as UTF-8, ${difference}; if it is UTF-8, import it without --encoding`;
-    return { text: other, notice };
-  }
-  const notice = `read as UTF-8, but also valid as ${encoding}, ${difference}; if it is ${encoding}, add --force-encoding`;
-  return { text: utf8, notice };
-}
-
-/**
- * Double-byte text that happens to be valid UTF-8 turns into as many characters from U+0080 to U+07FF. Real East
- * Asian text in UTF-8 is above that range, and accented Western text stays below U+0100.
- */
-function isAccidentalUtf8(utf8: string, other: string): boolean {
-  return utf8.length === other.length && /[\u0100-\u07ff]/.test(utf8) && !/[\u0800-\uffff]/.test(utf8);
+  if (other === undefined || /^utf-?16/i.test(encoding) || !/\P{ASCII}/u.test(utf8)) return { text: utf8 };
+  throw new DocumentRejection(
+    `it is valid both as UTF-8 and as ${encoding}; if it is UTF-8, import it without --encoding; otherwise add --force-encoding`,
+  );
 }
 
 /** The bytes must be valid Unicode text, in which 0xFE and 0xFF can only begin the mark of UTF-16. */

@@ -8,6 +8,7 @@ import {
   parseRef,
   placeOf,
 } from '@conclave/config-model';
+import { apolloButtonExport } from './apollo-archive.js';
 import { type ArchivedDocument, DocumentRejection } from './archived-document.js';
 import { invalidSource } from './source-files.js';
 import { type SourceLayout } from './source-layout.js';
@@ -52,7 +53,13 @@ export function readFolderDocuments(
       reading.skip(file, `it belongs to another environment; import it with --env ${place.id.env}`);
     } else {
       const { id, format } = place;
-      reading.read(file, (content) => ({ file, ...id, format, content, ...settingsOf(manifest, id) }));
+      reading.read(file, (content) => {
+        const document = { file, ...id, format, content };
+        const settings = settingsOf(manifest, id);
+        return settings === undefined
+          ? (apolloButtonExport(document) ?? document)
+          : { ...document, ...settings };
+      });
     }
   }
 }
@@ -68,9 +75,9 @@ function readManifest(reading: SourceReading, file: string): FolderManifest {
   }
 }
 
-function settingsOf(manifest: FolderManifest, id: NamespaceId): Partial<ArchivedDocument> {
+function settingsOf(manifest: FolderManifest, id: NamespaceId): Partial<ArchivedDocument> | undefined {
   const entry: ManifestDocument | undefined = manifest.settingsOf(id);
-  if (entry === undefined) return {};
+  if (entry === undefined) return undefined;
   const { isPublic = false, description } = entry;
   const isProduction = manifest.envs.find(({ name }) => name === id.env)?.isProduction ?? false;
   const appDescription = manifest.apps.find(({ name }) => name === id.app)?.description;
@@ -79,6 +86,7 @@ function settingsOf(manifest: FolderManifest, id: NamespaceId): Partial<Archived
     // The entry of another environment says nothing about the existing bases in this one.
     ...(entry.env === id.env ? {} : { replacedBases: [] }),
     isPublic,
+    ...(entry.isEmpty === true && { isExportedEmpty: true }),
     ...(description === undefined ? {} : { description }),
     exported: { isProduction, ...(appDescription === undefined ? {} : { appDescription }) },
   };

@@ -23,6 +23,8 @@ export interface ImportOptions {
   readonly create?: boolean;
   /** Stores plain values as they are. By default, one that replaces a secret, or is new and looks like one, is encrypted. */
   readonly cleartext?: boolean;
+  /** Replaces drafts that have changes by other authors. */
+  readonly overwrite?: boolean;
   /** Called after each document with the number of finished ones. */
   readonly onDone?: (done: number) => void;
 }
@@ -74,9 +76,9 @@ export async function writeImport(
 export async function importDocuments(
   center: CenterClient,
   documents: readonly ArchivedDocument[],
-  { env, dryRun = false, create = false, cleartext, onDone }: ImportOptions,
+  { dryRun = false, create = false, onDone, ...options }: ImportOptions,
 ): Promise<readonly ImportedDocument[]> {
-  const plan = await planImport(center, documents, { env, create: create || dryRun, cleartext });
+  const plan = await planImport(center, documents, { ...options, create: create || dryRun });
   checkAccepted(plan);
   let done = 0;
   const report = (): void => onDone?.((done += 1));

@@ -20,6 +20,7 @@ import { InheritedSecrets } from '../inherited-secrets.js';
 import { type NamespaceName, type NamespaceState } from '../namespace.js';
 import { type ArchivedDocument, DocumentRejection, type ListedFile } from './archived-document.js';
 import { type ConvertedDocument, convertDocument } from './convert-document.js';
+import { checkNotEmptied, checkOtherAuthors, DraftConflict } from './draft-guards.js';
 import { inFormat } from './env-document.js';
 import { ExistingNames } from './existing-names.js';
 import { secretCheck, withIncludedSecrets } from './included-secrets.js';
@@ -35,6 +36,8 @@ export interface PlanOptions {
   readonly create?: boolean | undefined;
   /** Stores plain values as they are. By default, one that replaces a secret, or is new and looks like one, is encrypted. */
   readonly cleartext?: boolean | undefined;
+  /** Replaces drafts that have changes by other authors. */
+  readonly overwrite?: boolean | undefined;
   /** Also compares each document with its current release. */
   readonly compareReleases?: boolean | undefined;
   /** The plan will not be written, so it needs only the permission to view, and may have missing names. */
@@ -94,6 +97,9 @@ interface Planning {
   readonly names: ExistingNames;
   readonly grants: readonly Grant[];
   readonly create: boolean;
+  readonly overwrite: boolean;
+  /** The name under which the config center records the caller's changes. */
+  readonly author: string | undefined;
   readonly cleartext: boolean;
   readonly canEncrypt: () => Promise<boolean>;
   readonly compareReleases: boolean;
@@ -127,13 +133,15 @@ export async function planImport(
   documents: readonly ArchivedDocument[],
   options: PlanOptions,
 ): Promise<ImportPlan> {
-  const [names, { grants }] = await Promise.all([ExistingNames.read(center), center.session()]);
+  const [names, { grants, user }] = await Promise.all([ExistingNames.read(center), center.session()]);
   let info: ReturnType<CenterClient['info']> | undefined;
   const planning = {
     center,
     names,
     grants,
     create: options.create ?? false,
+    overwrite: options.overwrite ?? false,
+    author: user ?? center.authorName,
     cleartext: options.cleartext ?? false,
     canEncrypt: async () => (await (info ??= center.info())).canEncrypt,
     compareReleases: options.compareReleases ?? false,
@@ -173,7 +181,8 @@ export async function planImport(
 
 /** Rethrows an error that does not concern a single document. */
 export function rejectionOf(file: string, error: unknown): RejectedDocument {
-  if (error instanceof DocumentRejection) return { file, reason: error.message };
+  if (error instanceof DocumentRejection)
+    return { ...error.listed(file), ...(error instanceof DraftConflict && { code: 'conflict' }) };
   if (!(error instanceof CenterError) || !documentFailures.includes(error.code)) throw error;
   return {
     file,
@@ -234,7 +243,7 @@ async function planDraft(planning: Planning, document: Located, target: Target):
   if (state?.draft === null && document.variables === undefined && matches(document))
     return { ...document, ...seen, notices, outcome: 'same' };
   const file = converted(document, secretCheck(state, target.inherited));
-  if (file.format === 'text' && !matches(file)) checkText(file, document, summary, state);
+  if (file.format === 'text' && !matches(file)) checkText(document, state);
   const { notices: secretNotices, encrypts, ...text } = await withSecrets(file, document, target, planning);
   const { format, content } = text;
   const variables = await compareVariables(document, target);
@@ -245,12 +254,14 @@ async function planDraft(planning: Planning, document: Located, target: Target):
     checkEditor(planning.grants, document);
     checkKeptSecrets(text.keptSecrets ?? [], state);
     checkUnreadableSecrets(text, state);
+    if (document.isExportedEmpty !== true) checkNotEmptied(file, text, state);
+    if (!planning.overwrite) checkOtherAuthors(text, state, planning.author);
   }
   checkStoredSize(content, document.extends ?? there?.extends ?? []);
   if (state === undefined && !planning.isReadOnly) await checkCreation(planning, document, summary);
   const saved = { ...document, ...text, ...(format === 'text' ? { extends: [] } : {}) };
   const newBases = (document.extends ?? []).filter((base) => state?.current?.extends.includes(base) !== true);
-  notices.push(...secretNotices, ...file.notices, ...changeNotices({ ...file, content }, state));
+  notices.push(...secretNotices, ...file.notices, ...changeNotices(format, state));
   notices.push(...baseNotices(saved, there?.extends ?? []), ...variableNotices(saved, there, variables));
   notices.push(...nullNotices(saved));
   const unchanged = (encrypts || target.hasHiddenBases) &&
@@ -371,36 +382,22 @@ function baseNotices({ extends: bases }: Located, existing: readonly string[]): 
 }
 
 /** An application that reads keys from a namespace would fall back to its defaults if that became text. */
-function checkText(
-  { textReason }: ConvertedDocument,
-  document: Located,
-  summary: NamespaceSummary | undefined,
-  state: NamespaceState | undefined,
-): void {
-  if (textReason !== undefined && (document.extends ?? []).length > 0)
-    throw new DocumentRejection(`${textReason}; as text, it could not extend another namespace`);
+function checkText(document: Located, state: NamespaceState | undefined): void {
   // A draft that was never releasable has no readers.
-  const there = state?.current ?? (state?.draft?.problem === undefined ? state?.draft : { format: 'text' });
-  const format = there?.format ?? (textReason === undefined ? undefined : summary?.format) ?? 'text';
+  const there = state?.current ?? (state?.draft?.problem === undefined ? state?.draft : undefined);
+  const format = there?.format ?? 'text';
   if (format === 'text') return;
   throw new DocumentRejection(
-    `${textReason ?? 'the file is text'}; ${refText(document)} is ${format}, and turning it into text would reset ` +
+    `the file is text; ${refText(document)} is ${format}, and turning it into text would reset ` +
       'its readers to their defaults; fix the file, or import it under a new name',
   );
 }
 
-function changeNotices(
-  { format, content, textReason }: ConvertedDocument,
-  state: NamespaceState | undefined,
-): string[] {
+function changeNotices(format: DocumentFormat, state: NamespaceState | undefined): string[] {
   const { draft = null, current = null } = state ?? {};
   const former = [current, draft].find((each) => each !== null && each.format !== format)?.format;
   return [
-    ...(textReason === undefined ? [] : [`imported as text, without keys (${textReason})`]),
     ...(former === undefined ? [] : [`changes the format from ${former} to ${format}`]),
-    ...(content.trim() === '' && (current?.content.trim() ?? '') !== ''
-      ? ['the file is empty, so the draft removes all values']
-      : []),
     ...(draft === null ? [] : [`replaces an unreleased draft by ${draft.savedBy.name}`]),
   ];
 }

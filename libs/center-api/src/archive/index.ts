@@ -14,6 +14,7 @@ export {
   type Archive,
   type ArchivedDocument,
   DocumentRejection,
+  type ImportChoice,
   type ImportSource,
   type Layout,
   layouts,

@@ -29,12 +29,10 @@ export function readNacosDocuments(
     else if (rest.length > 1 && metadata === undefined)
       reading.reject(file, 'the path is not <group>/<dataId>; import one Nacos namespace at a time');
     else {
-      const format = type === undefined ? (formatOfFile(namespace) ?? 'text') : formatNamed(type);
-      const isMistyped = format === 'text' && (formatOfFile(namespace) ?? 'text') !== 'text';
-      const details = {
-        ...(description === undefined ? {} : { description }),
-        ...(isMistyped ? { notices: [`imported as text, because its type in Nacos is ${type}`] } : {}),
-      };
+      // Text is the default type in Nacos, and its clients choose their parser by the extension.
+      const declared = formatNamed(type ?? 'text');
+      const format = declared === 'text' ? (formatOfFile(namespace) ?? 'text') : declared;
+      const details = description === undefined ? {} : { description };
       reading.read(file, (content) => ({ file, app, namespace, format, content, ...details }));
     }
   }

@@ -16,8 +16,6 @@ export interface SourceFile {
   /** The path inside the source, with `/` as the separator. */
   readonly path: string;
   readonly size: number;
-  /** Present when the path could be decoded in two ways. */
-  readonly notice?: string;
   /** Resolves with at most `size` bytes. @throws DocumentRejection (rejects). */
   read(): Promise<Uint8Array>;
 }

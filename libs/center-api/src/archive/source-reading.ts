@@ -35,7 +35,7 @@ export class SourceReading {
       this.documents.push(notice === undefined ? document : withNotice(document, notice));
     } catch (error) {
       if (!(error instanceof DocumentRejection)) throw error;
-      this.reject(file, error.message);
+      this.rejected.push(error.listed(file));
     }
   }
 

@@ -106,11 +106,6 @@ describe('encodings', () => {
     expect(source.rejected[0]?.reason).toMatch(/line 1, column 3.*--encoding/);
   });
 
-  it('applies the given encoding only to files that are not UTF-8', async () => {
-    const { documents } = await read(files, { encoding: 'gbk' });
-    expect(documents.map(({ content }) => content)).toEqual(['a=端口', 'a=端口']);
-  });
-
   it.each([
     ['windows-1252', Uint8Array.of(0x80), '€'],
     ['utf-16le', Uint8Array.of(0x61, 0), 'a'],
@@ -119,33 +114,38 @@ describe('encodings', () => {
   });
 
   const force = { forceEncoding: true };
-  it.for<[string, string, RegExp, Partial<SourceOptions>?]>([
-    ['c4a3cabd', '模式', /^read as gbk, but also valid as UTF-8.*without --encoding/],
-    ['d4aa', '元', /^read as gbk/],
-    ['e7abafe58fa3', '端口', /^read as UTF-8.*--force-encoding/],
-    ['0a61c3ab', '\naë', /^read as UTF-8.*gbk, which differs at line 2, column 2;/],
-    ['c3ab', '毛', /^converted from gbk/, force],
-    ['d4aa', 'Ԫ', /^read as UTF-8/, { encoding: 'windows-1252' }],
-    ['efbbbfd4aa61', 'Ԫa', /^$/, force],
-    ['6162', 'ab', /^$/],
-    ['6162', 'ab', /^$/, { encoding: 'utf-16le' }],
-  ])('reads the ambiguous bytes %s as %s', async ([hex, content, notice, options]) => {
+  it.for<[string, string, Partial<SourceOptions>?]>([
+    ['b6cbbfda', '端口'],
+    ['c3ab', '毛', force],
+    ['e58583', '元'],
+    ['efbbbfd4aa61', 'Ԫa', force],
+    ['6162', 'ab'],
+    ['6162', 'ab', { encoding: 'utf-16le' }],
+  ])('reads the bytes %s as %s', async ([hex, content, options]) => {
     const { documents } = await read({ 'a/b.txt': Buffer.from(hex, 'hex') }, { encoding: 'gbk', ...options });
     expect(documents).toMatchObject([{ content }]);
-    expect(documents[0]?.notices?.join() ?? '').toMatch(notice);
-    expect(documents[0]?.notices?.join() ?? '').not.toMatch(/\P{ASCII}/u);
   });
+
+  it.each(['c4a3cabd', 'e7abafe58fa3'])(
+    'rejects the bytes %s, which are valid in two encodings',
+    async (hex) => {
+      const { rejected } = await read({ 'a/b.txt': Buffer.from(hex, 'hex') }, { encoding: 'gbk' });
+      expect(rejected[0]?.reason).toMatch(/both as UTF-8 and as gbk.*without --encoding.*--force-encoding/);
+    },
+  );
 
   it('rejects a file that is invalid in a forced encoding', async () => {
     const { rejected } = await read({ 'a/b.txt': '元' }, { encoding: 'gbk', ...force });
     expect(rejected[0]?.reason).toMatch(/without --force-encoding/);
   });
 
-  it('reports an ambiguous file name', async () => {
+  it('rejects an ambiguous file name, unless the encoding is forced', async () => {
     const zip = zipped({ 'a/NAME.txt': '' }).toString('latin1').replaceAll('NAME', '\xc4\xa3\xca\xbd');
     const source = await readZip(Buffer.from(zip, 'latin1'), { encoding: 'gbk' });
-    expect(namesOf(source)).toBe('dev a/模式');
-    expect(source.notices.join()).toMatch(/the name a\/模式\.txt was read as gbk/);
+    expect(source.rejected[0]?.reason).toMatch(/its name is valid both.*--force-encoding/);
+    expect(namesOf(await readZip(Buffer.from(zip, 'latin1'), { encoding: 'gbk', ...force }))).toBe(
+      'dev a/模式',
+    );
   });
 
   it('applies to file names', async () => {

@@ -1,7 +1,7 @@
 import { type FileEntry } from '@zip.js/zip.js/lib/zip-core-custom.js';
 import { CenterError } from '../failure.js';
 import { DocumentRejection } from './archived-document.js';
-import { chosenText, decoded, type EncodingOptions, type FileText } from './file-text.js';
+import { decoded, type EncodingOptions } from './file-text.js';
 import { checkFileCount, checkSourceSize, invalidSource, type SourceFile } from './source-files.js';
 
 export function isZip(name: string, firstBytes: Uint8Array): boolean {
@@ -47,33 +47,33 @@ export async function zipFiles(archive: Blob, encoding: EncodingOptions): Promis
 /** Many tools write UTF-8 without setting its flag, and Windows writes the system's code page. */
 function entryName(
   { filename, rawFilename, bitFlag, extraFieldUnicodePath }: FileEntry,
-  options: EncodingOptions,
-): Partial<FileText> {
-  if (bitFlag?.languageEncodingFlag === true || extraFieldUnicodePath?.valid === true)
-    return { text: filename };
-  const { encoding = 'utf-8' } = options;
-  const [utf8, other] = [decoded(rawFilename, 'utf-8'), decoded(rawFilename, encoding)];
-  if (utf8 === undefined) return other === undefined ? {} : { text: other };
+  { encoding = 'utf-8', forceEncoding = false }: EncodingOptions,
+): string | DocumentRejection {
+  if (bitFlag?.languageEncodingFlag === true || extraFieldUnicodePath?.valid === true) return filename;
+  const utf8 = decoded(rawFilename, 'utf-8');
   // Names are never UTF-16, even if the content is.
-  return other === undefined || /^utf-?16/i.test(encoding)
-    ? { text: utf8 }
-    : chosenText(rawFilename, utf8, options);
+  const other = /^utf-?16/i.test(encoding) ? undefined : decoded(rawFilename, encoding);
+  const name = other ?? utf8;
+  if (name === undefined)
+    return new DocumentRejection('its name is not UTF-8; specify the encoding (--encoding), such as gbk');
+  if (utf8 === undefined || name === utf8 || forceEncoding) return name;
+  return new DocumentRejection(
+    `its name is valid both as UTF-8 and as ${encoding}; if it is UTF-8, unpack the archive and import the folder; otherwise add --force-encoding`,
+  );
 }
 
 function zipFile(entry: FileEntry, encoding: EncodingOptions): SourceFile {
-  const { text: name, notice } = entryName(entry, encoding);
+  const name = entryName(entry, encoding);
   const read = async (): Promise<Uint8Array> => {
-    if (name === undefined)
-      throw new DocumentRejection('its name is not UTF-8; specify the encoding (--encoding), such as gbk');
+    if (name instanceof DocumentRejection) throw name;
     if (entry.encrypted)
       throw new DocumentRejection('it is encrypted; unpack the archive and import the folder');
     if (entry.symlink)
       throw new DocumentRejection('it is a symbolic link; unpack the archive and import the folder');
     return unpack(entry);
   };
-  const path = entryPath(name ?? entry.filename);
-  const noted = notice === undefined ? {} : { notice: `the name ${path} was ${notice}` };
-  return { path, size: entry.uncompressedSize, read, ...noted };
+  const path = entryPath(name instanceof DocumentRejection ? entry.filename : name);
+  return { path, size: entry.uncompressedSize, read };
 }
 
 /** Stops at the declared size, so an entry that understates it cannot evade the limits. */

@@ -1,7 +1,7 @@
 import { type ConfigTree } from '../value.js';
 import { type NamedValue } from './named-values.js';
 import { unicodeEscape, UnrepresentableError } from './unrepresentable.js';
-import { isVariableName, type VariableOptions, variablesOf } from './variables.js';
+import { type VariableOptions, variablesOf } from './variables.js';
 
 /**
  * Variables through which an assignment alone runs code. Bash evaluates `RANDOM='a[$(command)]'` as
@@ -33,11 +33,6 @@ export function renderDotenv(tree: ConfigTree, options: VariableOptions): string
   }
   if (problems.length > 0) throw new UnrepresentableError('dotenv', problems);
   return file;
-}
-
-/** True when a shell reads the variable as dotenv does, and executes nothing. */
-export function isPortableVariable(name: string, text: string): boolean {
-  return isVariableName(name) && problemOf(name, text) === undefined;
 }
 
 /** JSON has its own escapes, so every list fits in single quotes. */

@@ -12,16 +12,17 @@ const namedProblemsMax = 10;
 export class UnrepresentableError extends ConfigModelError {
   /** The paths of all such values, also those that the message omits. */
   readonly paths: readonly string[];
+  /** The message without its remedy. */
+  readonly summary: string;
 
   constructor(target: string, problems: readonly OutputProblem[]) {
     const named = problems
       .slice(0, namedProblemsMax)
       .map(({ paths, reason }) => `${paths.map(printable).join(' and ')} ${reason}`);
     const more = problems.length > named.length ? `; and ${problems.length - named.length} more` : '';
-    super(
-      'invalid-document',
-      `cannot write the configuration as ${target}: ${named.join('; ')}${more}. Change these keys or values, or use JSON or YAML`,
-    );
+    const summary = `cannot write the configuration as ${target}: ${named.join('; ')}${more}`;
+    super('invalid-document', `${summary}. Change these keys or values, or use JSON or YAML`);
+    this.summary = summary;
     this.paths = [...new Set(problems.flatMap(({ paths }) => paths))];
   }
 }

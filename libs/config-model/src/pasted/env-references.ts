@@ -56,6 +56,13 @@ export function variablesWithUnbraced(values: Values, kind: 'set' | 'unset'): st
   return [...values].flatMap(([name, text]) => (matches(text) ? [name] : []));
 }
 
+/** The variables that contain `${NAME}` or `$NAME` for a name that the file sets. */
+export function variablesWithReferences(values: Values): string[] {
+  const refers = (text: string): boolean =>
+    [...text.matchAll(token)].some(({ 1: braced, 3: unbraced }) => values.has(braced ?? unbraced ?? ''));
+  return [...values].flatMap(([name, text]) => (refers(text) ? [name] : []));
+}
+
 /** The other variables that include one of `names`, directly or through further references. */
 export function variablesIncluding(references: References, names: Iterable<string>): string[] {
   const users = new Map<string, string[]>();

@@ -94,6 +94,7 @@ export function approvalStories(ui: ProductionConsole): void {
     await ui.page.getByLabel('App', { exact: true }).fill('levy');
     await ui.page.keyboard.press('Tab');
     await ui.page.locator('input[type=file]').setInputFiles(file);
+    await ui.button('Replace drafts by other authors').click();
     await expectLocked('Draft 1 document');
     await ui.open('/dev/levy/billing?view=compare&with=prod');
     await ui.role('checkbox', 'fee').check();

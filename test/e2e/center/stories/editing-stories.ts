@@ -153,6 +153,7 @@ export function editingStories(ui: ProductionConsole): void {
         { path: 'password', value: 'kept' },
       ]);
       await choose('apollo.zip', zipSync({ 'post/sender.yaml': strToU8('from: a@example.com') }));
+      await ui.button('Replace drafts by other authors').click();
       await ui.text('keeps the secrets that the file omits: password').waitFor();
       await draftOneDocument();
       expect(await drafted('post/sender')).toMatch(/a@example\.com/);
@@ -160,6 +161,7 @@ export function editingStories(ui: ProductionConsole): void {
       await ui.role('textbox', 'App').fill('post');
       await ui.role('textbox', 'Variables to encrypt').fill('SMTP_PASSWORD');
       await ui.page.keyboard.press('Enter');
+      await ui.button('Keep references as text').click();
       await ui.text('encrypts: SMTP_PASSWORD').waitFor();
       await ui.text('look like secrets: API_TOKEN').waitFor();
       await ui.role('checkbox', 'Also expand $NAME').check();
@@ -180,7 +182,7 @@ export function editingStories(ui: ProductionConsole): void {
       await draftOneDocument();
       expect(await drafted('post/port')).toMatch(/端/);
       await choose('unit.properties', Uint8Array.of(0x61, 0x3d, 0xc3, 0xab));
-      await ui.role('row', /unit.*also valid as GBK/).waitFor();
+      await ui.role('row', /Rejected.*unit.*both as UTF-8 and as GBK/).waitFor();
       await ui.role('checkbox', 'Force encoding').check();
       await ui.role('row', /unit.*converted from GBK/).waitFor();
       await ui.expectAccessible();

@@ -90,5 +90,5 @@ async function openSession(
     command.getOptionValueSource('env') === 'default' && terminal.environment['CONCLAVE_ENV'] === undefined;
   if (isDefaultEnv && context?.env !== undefined)
     command.setOptionValueWithSource('env', context.env, 'config');
-  return ConfigSession.open(terminal, flags(), context);
+  return ConfigSession.open(terminal, { ...flags(), isDefaultEnv }, context);
 }

@@ -17,6 +17,8 @@ const defaultAddress = '127.0.0.1:2379';
 /** The flags of every `conclave config` command. */
 export interface ConfigFlags extends SharedFlags {
   readonly env: string;
+  /** True unless `--env` or CONCLAVE_ENV names the environment. */
+  readonly isDefaultEnv?: boolean;
   /** Comma-separated addresses of config centers. */
   readonly center?: string;
   readonly endpoints?: string;
@@ -143,6 +145,10 @@ export class ConfigSession {
     this.flushEnvironmentNotice();
     if (this.isJson) this.show(result, () => []);
     else this.terminal.printDocument(text);
+  }
+
+  get isDefaultEnv(): boolean {
+    return this.flags.isDefaultEnv === true;
   }
 
   get isJson(): boolean {

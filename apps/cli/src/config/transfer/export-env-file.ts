@@ -30,14 +30,11 @@ async function createFile(file: string, content: string): Promise<void> {
 }
 
 function noticesOf(ref: string, exported: EnvFileExport, effective: boolean): readonly string[] {
-  const { hasDraft, missingBases, secrets, unportable } = exported;
+  const { hasDraft, missingBases, secrets } = exported;
   const reason = effective ? 'you do not have permission to view it' : 'add --effective to include them';
-  const listed = (text: string, names: readonly string[]): string[] =>
-    names.length === 0 ? [] : [`${text}: ${names.join(', ')}`];
   return [
     ...(hasDraft ? [`not exported: the unreleased draft of ${ref}`] : []),
     ...missingBases.map((base) => `not exported: the values inherited from ${base}; ${reason}`),
-    ...listed('note: secrets stay encrypted', secrets),
-    ...listed('warning: load the file with dotenv; a shell could misread or execute these', unportable),
+    ...(secrets.length === 0 ? [] : [`note: secrets stay encrypted: ${secrets.join(', ')}`]),
   ];
 }

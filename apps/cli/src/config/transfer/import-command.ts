@@ -32,6 +32,7 @@ interface ImportFlags {
   readonly failOnDrift?: boolean;
   readonly create?: boolean;
   readonly cleartext?: boolean;
+  readonly overwrite?: boolean;
   readonly keepGoing?: boolean;
   readonly app?: string;
   readonly namespace?: string;
@@ -58,11 +59,13 @@ export function importArguments(command: Command): void {
       '--cleartext',
       'do not encrypt plain values that replace secrets, or new values that look like secrets',
     )
+    .option('--overwrite', 'replace drafts that have changes by other authors')
     .option('--keep-going', 'import the valid documents of a folder even if others are rejected')
     .option('--app <app>', 'app of a single file, or of the files at the top of a folder')
     .option('--namespace <name>', 'namespace of a .env file (default: env, or billing for billing.env)')
     .option('--secret <name...>', 'variables of a .env file to encrypt before they are stored')
     .option('--expand', 'replace ${NAME} in a .env file with its value from that file, never from the shell')
+    .option('--no-expand', 'keep ${NAME} and $NAME in a .env file as text')
     .option('--expand-all', 'like --expand, and also replace $NAME if the file sets that name')
     .option('--encoding <name>', 'encoding of files that are not UTF-8, such as gbk or windows-1252')
     .option('--force-encoding', 'also apply --encoding to files that are valid UTF-8')
@@ -139,7 +142,7 @@ function noticeLines(document: PlannedDocument, dryRun: boolean): readonly strin
 }
 
 async function readAndPlan(
-  { center, env, terminal }: ConfigSession,
+  { center, env, isDefaultEnv, terminal }: ConfigSession,
   source: string,
   flags: ImportFlags,
 ): Promise<{ readonly plan: ImportPlan; readonly isArchive: boolean }> {
@@ -157,6 +160,7 @@ async function readAndPlan(
     ...(isArchive ? { envs } : { onlyEnv: true }),
     name: basename(resolve(source)),
     env,
+    isDefaultEnv,
     app,
     namespace,
     secrets: flags.secret?.flatMap((names) => names.split(',')),
@@ -176,6 +180,7 @@ async function readAndPlan(
     env,
     create,
     cleartext,
+    overwrite: flags.overwrite,
     compareReleases: flags.dryRun,
     isReadOnly: flags.failOnDrift,
     onProgress,
@@ -183,7 +188,9 @@ async function readAndPlan(
   return { plan: { documents, rejected: [...local.rejected, ...read.rejected, ...rejected] }, isArchive };
 }
 
-function checkFlags({ app, namespace, encoding, forceEncoding }: ImportFlags): void {
+function checkFlags({ app, namespace, encoding, forceEncoding, expand, expandAll }: ImportFlags): void {
+  if (expand === false && expandAll === true)
+    throw new UsageError('--no-expand cannot be combined with --expand-all; remove one of them');
   for (const [flag, name] of Object.entries({ app, namespace })) {
     if (name !== undefined && !isImportableName(name))
       throw new UsageError(`--${flag} must have 1 to 255 bytes, and be neither '.' nor '..'`);
