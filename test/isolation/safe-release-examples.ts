@@ -53,7 +53,15 @@ const foreignReader = (t: Team, o: Team): Input => ({ params: { ...vault(t), rea
 export const secrets = [
   declareKeys,
   example('POST /apps/{app}/namespaces', (t) => ({ body: { name: vault(t).namespace } })),
-  example(`PATCH ${ns}/draft`, (t) => ({ params: vault(t), body: { set: { password: `${t.name}-pass` } } })),
+  example(`POST ${ns}/secrets/preview`, inVault({ content: 'password: new\n' })),
+  example(`POST ${ns}/secrets/preview`, (t, o) => ({
+    params: vault(t),
+    body: { content: 'password: new\n', extends: [`${o.app}/${vault(o).namespace}`] },
+  })),
+  example(`PATCH ${ns}/draft`, (t) => ({
+    params: vault(t),
+    body: { set: { password: `${t.name}-pass` }, cleartextPaths: ['password'] },
+  })),
   releaseVault,
   example(`POST ${ns}/secrets`, inVault({ secrets: [{ path: 'password' }] })),
   releaseVault,

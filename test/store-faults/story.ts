@@ -9,6 +9,7 @@ import { type Step } from './faulty-world.js';
 
 /** Routes that are no GET only because they have a body. The test checks that they make no write. */
 export const routesWithoutWrites: readonly Example['route'][] = [
+  'POST /envs/{env}/apps/{app}/namespaces/{namespace}/secrets/preview',
   'POST /rollouts/preview',
   'POST /session/cli/lookup',
   'POST /session/cli/result',

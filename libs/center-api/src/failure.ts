@@ -42,6 +42,8 @@ export type FailureReason =
   | 'preflight-rejected'
   /** Instances of other apps reject the values. `preflight.acknowledge` releases them anyway. */
   | 'preflight-unacknowledged'
+  /** New values look like secrets. List their `paths` in `encrypt` or in `cleartextPaths`. */
+  | 'likely-secrets'
   /** The config center lacks the master key, so secret operations are disabled. */
   | 'no-master-key'
   /** Running instances have not reported a key for the release's secrets. `allowMissingKeys` overrides that. */
@@ -68,6 +70,8 @@ export interface Failure {
   readonly reason?: FailureReason;
   /** The id of the approval request, for the reason `approval-required`. */
   readonly approval?: string;
+  /** The new secrets that need a choice, for the reasons `likely-secrets` and `no-master-key`. */
+  readonly paths?: readonly string[];
 }
 
 /** The HTTP status for each code. */
@@ -90,6 +94,8 @@ export class CenterError extends Error {
   readonly field: string | undefined;
   readonly reason?: FailureReason | undefined;
   readonly approval?: string | undefined;
+  /** The new secrets that need a choice. List them in `encrypt` or in `cleartextPaths`. */
+  readonly paths?: readonly string[] | undefined;
   /** The ID of a write whose response was lost, for `CenterClient.requestOutcome`. */
   readonly requestId?: string | undefined;
 
@@ -100,5 +106,6 @@ export class CenterError extends Error {
     this.field = failure.field;
     this.reason = failure.reason;
     this.approval = failure.approval;
+    this.paths = failure.paths;
   }
 }

@@ -113,7 +113,7 @@ export interface DraftDocument {
   readonly conflicts?: readonly ChangedValue[];
   /** The changes that an aborted rollout has returned. A release leaves them out, unless it has `includeAborted`. */
   readonly aborted?: AbortedChanges;
-  /** Only in the response to a write: the paths whose plain values were encrypted, because they replace secrets. */
+  /** Only in the response to a write: the paths whose plain values were encrypted, although `encrypt` did not list them. */
   readonly encrypted?: readonly string[];
   /** Only in the response to a save with `keepSecrets`: the paths that were left out, so that secrets stay inherited. */
   readonly keptSecrets?: readonly string[];
@@ -134,7 +134,28 @@ export interface NamespaceState extends NamespaceName {
 /** How values from elsewhere get into a draft. */
 export type Transfer = NonNullable<SaveDraft['keepSecrets']>;
 
-export interface SaveDraft {
+/**
+ * The new values that are encrypted without being named: those that a config class declares as secret, also those that
+ * look like secrets, or all.
+ */
+export type AutoEncrypt = 'declared' | 'likely' | 'all';
+
+/**
+ * What a write does with secrets. By default, a value that replaces a secret or is declared as one is encrypted. Any
+ * other new value that looks like a secret is rejected with the reason `likely-secrets`.
+ */
+export interface SecretChoices {
+  /** Paths whose values are encrypted before the draft is stored, even with `cleartext`. Empty values stay empty. */
+  readonly encrypt?: readonly string[];
+  /** Paths that are stored unencrypted instead of being rejected. It never affects a value that would be encrypted. */
+  readonly cleartextPaths?: readonly string[];
+  /** Default: `declared`. Without a keyring, these values are rejected unless they are in `cleartextPaths`. */
+  readonly autoEncrypt?: AutoEncrypt;
+  /** Stores all plain values as they are, even those that replace secrets. */
+  readonly cleartext?: boolean;
+}
+
+export interface SaveDraft extends SecretChoices {
   readonly content: string;
   /** The format. Default: that of the draft, or else of the current document, or else of the namespace. */
   readonly format?: DocumentFormat;
@@ -155,7 +176,7 @@ export interface SaveDraft {
   readonly seenRelease?: Int64;
   /**
    * Keeps the secrets that the draft inherits, also from bases that you cannot view. `import` leaves out empty values
-   * at their paths, and `promotion` all plain values.
+   * at their paths, and `promotion` all plain values. A promotion stores its other values as they are.
    */
   readonly keepSecrets?: 'import' | 'promotion';
   /**
@@ -163,14 +184,10 @@ export interface SaveDraft {
    * one. It needs the role `revealer` there.
    */
   readonly secretsFrom?: string;
-  /** Stores plain values as they are. By default, one that replaces a secret is encrypted. */
-  readonly cleartext?: boolean;
-  /** Paths whose values are encrypted before the draft is stored, even with `cleartext`. Empty values stay empty. */
-  readonly encrypt?: readonly string[];
 }
 
 /** Changes single values of a document. Comments, order and all other values stay as they are. */
-export interface EditDraft {
+export interface EditDraft extends SecretChoices {
   readonly set?: Readonly<Record<string, ConfigValue>>;
   readonly remove?: readonly string[];
   /** Conflicting paths that keep the draft's value. Setting or removing a path also resolves its conflict. */
@@ -179,8 +196,4 @@ export interface EditDraft {
   readonly takeRelease?: readonly string[];
   /** The edit fails with a conflict unless this release is still current. */
   readonly seenRelease?: Int64;
-  /** Stores plain values as they are. By default, one that replaces a secret is encrypted. */
-  readonly cleartext?: boolean;
-  /** Paths whose values are encrypted before the draft is stored, even with `cleartext`. Empty values stay empty. */
-  readonly encrypt?: readonly string[];
 }

@@ -94,13 +94,11 @@ export function planPromotion(pair: EnvironmentPair, options: PromotionOptions =
     checkVisibleBases(pair);
     checkKeptBases(pair, skipped, release.extends);
   }
-  const inherits = ((setsBases ? release : (draft ?? current))?.extends ?? []).length > 0;
   const save = (): SaveDraft => ({
     ...promotedText(pair, release, pending),
     ...(setsBases ? { extends: release.extends } : {}),
     ...(pending.some(isEncryptedInSource) ? { secretsFrom: pair.source.env } : {}),
-    ...(options.cleartext === true ? { cleartext: true } : {}),
-    ...(inherits && options.cleartext !== true ? { keepSecrets: 'promotion' } : {}),
+    ...(options.cleartext === true ? { cleartext: true } : { keepSecrets: 'promotion' }),
     seen: draft?.revision ?? '0',
     basedOn: current?.release ?? '0',
   });

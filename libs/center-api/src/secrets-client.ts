@@ -3,6 +3,7 @@ import {
   type AppKeys,
   type DataKeys,
   type KeyringStatus,
+  type PreviewSecrets,
   type PurgeCleartext,
   type PurgedCleartext,
   type RetireAppKeys,
@@ -14,6 +15,7 @@ import {
   type Rewrap,
   type RotatedDataKey,
   type SavedSecrets,
+  type SecretsPreview,
   type SecretValue,
 } from './secrets.js';
 
@@ -31,6 +33,11 @@ export class SecretsClient {
   /** Encrypts values and writes them into the draft. An unchanged secret keeps its ciphertext. */
   set(name: NamespaceName, secrets: readonly SecretValue[]): Promise<SavedSecrets> {
     return this.post(`${namespacePath(name)}/secrets`, { secrets });
+  }
+
+  /** Reports which values of a text would be encrypted or rejected. It changes nothing, and the namespace need not exist. */
+  preview(name: NamespaceName, preview: PreviewSecrets): Promise<SecretsPreview> {
+    return this.post(`${namespacePath(name)}/secrets/preview`, preview);
   }
 
   /** Decrypts one value. It needs the role `revealer`, and is audited. */

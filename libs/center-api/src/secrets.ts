@@ -1,4 +1,19 @@
-import { type DraftDocument, type Int64 } from './namespace.js';
+import { type DraftDocument, type Int64, type SaveDraft, type SecretChoices } from './namespace.js';
+
+/** A text that is about to be saved. */
+export interface PreviewSecrets extends SecretChoices, Pick<SaveDraft, 'content' | 'format' | 'extends'> {}
+
+/** What saving a text would do with its plain values. The lists omit the paths in `encrypt`. */
+export interface SecretsPreview {
+  /** The paths that would be encrypted, because they replace secrets. It ignores bases that you cannot view. */
+  readonly replacing: readonly string[];
+  /** The paths that `autoEncrypt` would encrypt. */
+  readonly recognized: readonly string[];
+  /** The paths for which saving would be rejected. List them in `encrypt` or in `cleartextPaths`. */
+  readonly undecided: readonly string[];
+  /** False when the config center has no usable keyring. */
+  readonly canEncrypt: boolean;
+}
 
 export interface SecretValue {
   readonly path: string;

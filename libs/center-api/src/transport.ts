@@ -35,7 +35,7 @@ interface SendOptions {
 
 /** POST routes that are harmless to lose. A login creates only a session, which is lost with the response. */
 const harmlessPaths =
-  /^\/(rollouts\/preview|sso-callback|session(\/(sso|cli|cli\/result|cli\/lookup|pipeline))?|requests\/[^/]+\/outcome)$/;
+  /^\/(rollouts\/preview|envs\/.+\/secrets\/preview|sso-callback|session(\/(sso|cli|cli\/result|cli\/lookup|pipeline))?|requests\/[^/]+\/outcome)$/;
 
 /** Their bodies contain a token. */
 const tokenPaths = /^\/session\/(cli\/result|pipeline)$/;
@@ -151,7 +151,7 @@ function failureOf(status: number, text: string, request: CenterRequest): Failur
 /** Undefined for another format, such as a proxy's error page. */
 function parseFailure(text: string): Failure | undefined {
   try {
-    const { code, message, field, reason, approval } = JSON.parse(text) as Partial<Failure>;
+    const { code, message, field, reason, approval, paths } = JSON.parse(text) as Partial<Failure>;
     if (typeof code !== 'string' || typeof message !== 'string') return undefined;
     // API gateways use the same two fields, with codes of their own.
     if (!/^[a-z]+(-[a-z]+)*$/.test(code)) return undefined;
@@ -161,6 +161,7 @@ function parseFailure(text: string): Failure | undefined {
       ...(field === undefined ? {} : { field }),
       ...(reason === undefined ? {} : { reason }),
       ...(approval === undefined ? {} : { approval }),
+      ...(paths === undefined ? {} : { paths }),
     };
   } catch {
     return undefined;

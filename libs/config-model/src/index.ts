@@ -319,6 +319,7 @@ export {
   sealedTextsIn,
   secretsOf,
 } from './secrets/secret-values.js';
+export { newSecretsOf, secretAssignmentsIn } from './secrets/new-secrets.js';
 export { exposedValues, valuesOverSecrets, valuesToEncrypt } from './secrets/exposed-values.js';
 export {
   type DeclaredKey,

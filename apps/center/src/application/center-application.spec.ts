@@ -202,6 +202,7 @@ describe('the HTTP API', () => {
     const { secrets } = spied;
     await Promise.all([
       secrets.set(name, []),
+      secrets.preview(name, { content: '' }),
       secrets.reveal(name, { path: '' }),
       secrets.addReader(name, '~reader'),
       secrets.removeReader(name, '~reader'),

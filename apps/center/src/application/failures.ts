@@ -21,12 +21,13 @@ export function failureOf(error: unknown): CenterError {
 }
 
 /** The body of the response for an error. */
-export function failureBody({ code, message, field, reason, approval }: CenterError): Failure {
+export function failureBody({ code, message, field, reason, approval, paths }: CenterError): Failure {
   return {
     code,
     message,
     ...(field === undefined ? {} : { field }),
     ...(reason === undefined ? {} : { reason }),
     ...(approval === undefined ? {} : { approval }),
+    ...(paths === undefined ? {} : { paths }),
   };
 }

@@ -16,6 +16,7 @@ export {
   type AuditAction,
   auditActions,
   authorHeader,
+  type AutoEncrypt,
   CenterClient,
   type CenterClientOptions,
   CenterError,
@@ -166,6 +167,7 @@ export {
   requestSignals,
   type RequestSummary,
   type SaveDraft,
+  type SecretChoices,
   type SecretChange,
   type ServiceEndpoint,
   type Since,
@@ -200,6 +202,7 @@ export type {
   DataKeys,
   KeyringStatus,
   KeySummary,
+  PreviewSecrets,
   PurgeCleartext,
   PurgedCleartext,
   RetireAppKeys,
@@ -211,6 +214,7 @@ export type {
   RotatedDataKey,
   SavedSecrets,
   SecretsClient,
+  SecretsPreview,
   SecretValue,
 } from '@conclave/center-api';
 export type {

@@ -3,6 +3,13 @@ import { isSealed } from '../secrets/sealed-text.js';
 /** Only the end of a name counts, so that `TOKEN_TTL` and `PASSWORD_MIN_LENGTH` do not. */
 const secretName =
   /(?:password|passwd|passphrase|secret|token|credentials?|(?:api|private|secret|access|encryption|signing|master|app)[_.-]?key(?:[_.-]?base)?|[_.-](?:pass|pwd|salt))(?:[_.-]?(?:base64|b64|hex|pem))?$/i;
+/** Any other kind of key, such as `MAINTENANCE_KEY` or `stripeKey`. */
+const keyName = /(?:[_-](?:key|KEY)|[a-z\d_-]Key)$/;
+/** Keys that are published, or that identify data. */
+const openKeyName =
+  /public|publishable|(?:site|cache|partition|sort|primary|foreign|routing|shard|idempotency)[_-]?key$/i;
+/** A switch, or a reference such as `${DB_PASSWORD}`, reveals nothing. */
+const harmlessValue = /^(?:true|false|\$\{[\w.-]+\}|)$/;
 const secretValues = [
   /:\/\/[^\s/:@]*:[^\s/@]+@/,
   // A parameter of a URL or a connection string.
@@ -15,7 +22,27 @@ const secretValues = [
 const distinctiveLength = 8;
 
 export function isSecretName(name: string): boolean {
-  return secretName.test(name);
+  return secretName.test(name) || (keyName.test(name) && !openKeyName.test(name));
+}
+
+/** True for cleartext whose name or value looks like a credential. */
+export function looksSecret(name: string, value: string): boolean {
+  if (harmlessValue.test(value) || isSealed(value)) return false;
+  return isSecretName(name) || secretValues.some((pattern) => pattern.test(value));
+}
+
+/** Returns a test for cleartext that contains one of these secrets. Its time does not grow with their number. */
+export function containmentTest(secrets: Iterable<string>): (value: string) => boolean {
+  const distinctive = [...new Set(secrets)].filter(({ length }) => length >= distinctiveLength);
+  const byBeginning = Map.groupBy(distinctive, (secret) => secret.slice(0, distinctiveLength));
+  return (value) => {
+    if (byBeginning.size === 0 || isSealed(value)) return false;
+    for (let at = 0; at + distinctiveLength <= value.length; at += 1) {
+      const candidates = byBeginning.get(value.slice(at, at + distinctiveLength)) ?? [];
+      if (candidates.some((secret) => value.startsWith(secret, at))) return true;
+    }
+    return false;
+  };
 }
 
 /**
@@ -23,14 +50,8 @@ export function isSecretName(name: string): boolean {
  * credential, or the value contains a chosen one.
  */
 export function likelySecrets(values: ReadonlyMap<string, string>, chosen: readonly string[]): string[] {
-  const secrets = chosen
-    .map((name) => values.get(name) ?? '')
-    .filter(({ length }) => length >= distinctiveLength);
-  const isLikely = (name: string, value: string): boolean =>
-    isSecretName(name) ||
-    secretValues.some((pattern) => pattern.test(value)) ||
-    secrets.some((secret) => value.includes(secret));
+  const containsSecret = containmentTest(chosen.map((name) => values.get(name) ?? ''));
   return [...values]
-    .filter(([name, value]) => !chosen.includes(name) && !/^(?:true|false|)$/.test(value) && !isSealed(value))
-    .flatMap(([name, value]) => (isLikely(name, value) ? [name] : []));
+    .filter(([name, value]) => !chosen.includes(name) && (looksSecret(name, value) || containsSecret(value)))
+    .map(([name]) => name);
 }

@@ -7,7 +7,7 @@ import { type FoundSecret, secretsOf } from './secret-values.js';
 type SecretPlace = Pick<FoundSecret, 'path' | 'list'>;
 
 /** A string, number or boolean that is not empty. */
-interface Leaf {
+export interface Leaf {
   /** With list indexes: `replicas.0.password`. */
   readonly path: string;
   /** Without list indexes and escapes: `replicas.password`. */
@@ -128,7 +128,7 @@ function usesOf(leaves: readonly Leaf[], fields: ReadonlySet<string>): FieldUses
   return { uses, itemKeyOf };
 }
 
-function leavesOfDocument(document: DocumentText): readonly Leaf[] {
+export function leavesOfDocument(document: DocumentText): readonly Leaf[] {
   return [...(valuesOf(document) ?? [])].flatMap(([path, value]) => leavesOf(value, path));
 }
 

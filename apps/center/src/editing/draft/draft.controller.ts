@@ -1,10 +1,21 @@
-import { type DraftDocument, type EffectiveConfig, type NamespaceState } from '@conclave/center-api';
-import { Body, Controller, Delete, Get, HttpCode, Param, Patch, Put, Query } from '@nestjs/common';
+import {
+  type DraftDocument,
+  type EffectiveConfig,
+  type NamespaceState,
+  type SecretsPreview,
+} from '@conclave/center-api';
+import { Body, Controller, Delete, Get, HttpCode, Param, Patch, Post, Put, Query } from '@nestjs/common';
 import { ApiTags } from '@nestjs/swagger';
 import { Author, Caller } from '../../platform/access/decorators.js';
 import { Principal } from '../../platform/access/principal.js';
 import { NamespaceParams } from '../../platform/dto/namespace-params.js';
-import { DiscardDraftDto, EditDraftDto, EffectiveQuery, SaveDraftDto } from './draft.dto.js';
+import {
+  DiscardDraftDto,
+  EditDraftDto,
+  EffectiveQuery,
+  PreviewSecretsDto,
+  SaveDraftDto,
+} from './draft.dto.js';
 import { DraftService } from './draft.service.js';
 
 /** One namespace in one environment: its current release and its draft. */
@@ -43,6 +54,16 @@ export class DraftController {
     @Body() edit: EditDraftDto,
   ): Promise<DraftDocument> {
     return this.drafts.edit(principal, name, edit);
+  }
+
+  @Post('secrets/preview')
+  @HttpCode(200)
+  previewSecrets(
+    @Caller() principal: Principal,
+    @Param() name: NamespaceParams,
+    @Body() preview: PreviewSecretsDto,
+  ): Promise<SecretsPreview> {
+    return this.drafts.previewSecrets(principal, name, preview);
   }
 
   @Delete('draft')

@@ -1,16 +1,55 @@
-import { type EditDraft, type Int64, type SaveDraft, type Transfer } from '@conclave/center-api';
+import {
+  type AutoEncrypt,
+  type EditDraft,
+  type Int64,
+  type PreviewSecrets,
+  type SaveDraft,
+  type SecretChoices,
+  type Transfer,
+} from '@conclave/center-api';
 import { type ConfigValue, type DocumentFormat, documentFormats } from '@conclave/config-model';
 import { ApiProperty, ApiPropertyOptional } from '@nestjs/swagger';
 import { IsArray, IsBoolean, IsIn, IsObject, IsOptional, IsString } from 'class-validator';
 import { IsInt64, IsOptionalInt64 } from '../../platform/dto/int64.js';
 
 const transfers: readonly Transfer[] = ['import', 'promotion'];
-const cleartextDescription =
-  'Store plain values as they are. By default, one that replaces a secret is encrypted.';
-const encryptDescription =
-  'Paths whose values are encrypted before the draft is stored, even with cleartext.';
+const autoEncryptLevels: readonly AutoEncrypt[] = ['declared', 'likely', 'all'];
 
-export class SaveDraftDto implements SaveDraft {
+class SecretChoicesDto implements SecretChoices {
+  @ApiPropertyOptional({
+    description: 'Paths whose values are encrypted before the draft is stored, even with cleartext.',
+    example: ['db.password'],
+  })
+  @IsOptional()
+  @IsArray()
+  @IsString({ each: true })
+  readonly encrypt?: readonly string[];
+
+  @ApiPropertyOptional({
+    description: 'Paths of new values that are stored unencrypted, although they look like secrets.',
+  })
+  @IsOptional()
+  @IsArray()
+  @IsString({ each: true })
+  readonly cleartextPaths?: readonly string[];
+
+  @ApiPropertyOptional({
+    enum: autoEncryptLevels,
+    description: 'The new values that are encrypted without being named. Default: declared.',
+  })
+  @IsOptional()
+  @IsIn(autoEncryptLevels)
+  readonly autoEncrypt?: AutoEncrypt;
+
+  @ApiPropertyOptional({
+    description: 'Store all plain values as they are, even those that replace secrets.',
+  })
+  @IsOptional()
+  @IsBoolean()
+  readonly cleartext?: boolean;
+}
+
+export class PreviewSecretsDto extends SecretChoicesDto implements PreviewSecrets {
   @ApiProperty({ description: 'The whole document.', example: 'retry:\n  max: 5\n' })
   @IsString()
   readonly content!: string;
@@ -27,7 +66,9 @@ export class SaveDraftDto implements SaveDraft {
   @IsArray()
   @IsString({ each: true })
   readonly extends?: readonly string[];
+}
 
+export class SaveDraftDto extends PreviewSecretsDto implements SaveDraft {
   @IsInt64('The revision of the loaded draft, or "0" if there was none.')
   readonly seen!: Int64;
 
@@ -51,20 +92,9 @@ export class SaveDraftDto implements SaveDraft {
   @IsOptional()
   @IsString()
   readonly secretsFrom?: string;
-
-  @ApiPropertyOptional({ description: cleartextDescription })
-  @IsOptional()
-  @IsBoolean()
-  readonly cleartext?: boolean;
-
-  @ApiPropertyOptional({ description: encryptDescription, example: ['db.password'] })
-  @IsOptional()
-  @IsArray()
-  @IsString({ each: true })
-  readonly encrypt?: readonly string[];
 }
 
-export class EditDraftDto implements EditDraft {
+export class EditDraftDto extends SecretChoicesDto implements EditDraft {
   @ApiPropertyOptional({ type: 'object', additionalProperties: true, example: { 'retry.max': 5 } })
   @IsOptional()
   @IsObject()
@@ -90,17 +120,6 @@ export class EditDraftDto implements EditDraft {
 
   @IsOptionalInt64('The edit fails with a conflict unless this release is still current.')
   readonly seenRelease?: Int64;
-
-  @ApiPropertyOptional({ description: cleartextDescription })
-  @IsOptional()
-  @IsBoolean()
-  readonly cleartext?: boolean;
-
-  @ApiPropertyOptional({ description: encryptDescription, example: ['db.password'] })
-  @IsOptional()
-  @IsArray()
-  @IsString({ each: true })
-  readonly encrypt?: readonly string[];
 }
 
 export class EffectiveQuery {

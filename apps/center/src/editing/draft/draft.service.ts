@@ -6,7 +6,9 @@ import {
   type EffectiveConfig,
   type Int64,
   type NamespaceState,
+  type PreviewSecrets,
   type SaveDraft,
+  type SecretsPreview,
 } from '@conclave/center-api';
 import { compare, op } from '@conclave/client';
 import {
@@ -59,9 +61,9 @@ import {
   withReleasedValues,
 } from './draft-conflicts.js';
 import { checkBaseCount, checkLimits, checkSize } from './draft-limits.js';
+import { DraftSecrets, withEncryptedPaths } from './draft-secrets.js';
 import { effectiveDraft, type EffectiveDraft } from './effective-draft.js';
 import { keepInheritedSecrets } from './kept-secrets.js';
-import { encryptReplacedSecrets, withEncryptedPaths } from './replaced-secrets.js';
 import { formatOf, problemOf, publicState, shownCurrent, shownDraft } from './shown-namespace.js';
 import { withVariableText } from './variable-edits.js';
 
@@ -103,6 +105,7 @@ export class DraftService {
     private readonly secrets: DocumentSecrets,
     private readonly declaredSecrets: DeclaredSecrets,
     private readonly changes: Changes,
+    private readonly draftSecrets: DraftSecrets,
   ) {}
 
   /** @throws CenterError `not-found` (rejects). */
@@ -169,7 +172,7 @@ export class DraftService {
     checkBaseCount(save.extends, stored.current?.row.extends);
     if ((stored.draft?.revision ?? 0n).toString() !== save.seen) throw draftMoved(id);
     const before = (await effectiveDraft(this.client, stored)) ?? inForceText(stored);
-    const { format = before.format, secretsFrom: env, cleartext } = save;
+    const { format = before.format, secretsFrom: env, cleartext, cleartextPaths, autoEncrypt } = save;
     checkLimits(format, save.content);
     const copied =
       env === undefined
@@ -188,13 +191,16 @@ export class DraftService {
       bases: below,
     });
     const next = { format, content: inherited.content };
-    const { content, encrypted } = await encryptReplacedSecrets(this.secrets, {
+    const { content, encrypted } = await this.draftSecrets.protect({
       stored,
       before,
       next,
       bases: below,
       cleartext,
+      cleartextPaths,
+      autoEncrypt,
       encrypt: inherited.encrypt,
+      isPromotion: save.keepSecrets === 'promotion',
     });
     const base = baseAfterSave(stored, before, next, save);
     const written = await this.write(stored, { format, content, extends: below, ...base }, principal.actor);
@@ -202,6 +208,32 @@ export class DraftService {
     if (written !== undefined) return { ...withEncryptedPaths(written, encrypted), ...kept };
     await checkNotDeleted(this.client, [id]);
     throw draftMoved(id);
+  }
+
+  /** What saving this text would do with its secrets. The namespace and its environment need not exist yet. */
+  async previewSecrets(
+    principal: Principal,
+    id: NamespaceId,
+    preview: PreviewSecrets,
+  ): Promise<SecretsPreview> {
+    principal.check('viewer', [id]);
+    checkSize(preview.content);
+    const stored = await readNamespace(this.client, id);
+    checkBaseCount(preview.extends, stored.current?.row.extends);
+    const before = (await effectiveDraft(this.client, stored)) ?? inForceText(stored);
+    const { content, format = before.format, extends: named, ...choices } = preview;
+    checkLimits(format, content);
+    const viewable = await viewableBases(
+      this.client,
+      principal,
+      id.env,
+      named?.map(parseRef) ?? before.extends,
+    );
+    // The draft of the app's own base has an effect too, and only its viewers may learn of it.
+    const bases = viewable.filter(
+      (base) => base.app !== id.app || principal.may('viewer', { ...base, env: id.env }),
+    );
+    return this.draftSecrets.preview({ ...choices, stored, before, next: { format, content }, bases });
   }
 
   /**
@@ -213,7 +245,8 @@ export class DraftService {
     const edits = editsOf(edit);
     // Keeping cleartext where the release has a secret encrypts it, as setting it would.
     const setPaths = [...edits.keys(), ...(edit.keepDraft ?? [])];
-    const request = { setPaths, cleartext: edit.cleartext, encrypt: edit.encrypt };
+    const { cleartext, cleartextPaths, encrypt, autoEncrypt } = edit;
+    const request = { setPaths, cleartext, cleartextPaths, encrypt, autoEncrypt };
     let encrypted: readonly string[] = [];
     const change: TextChange = async (before, stored) => {
       const { keepDraft, takeRelease } = checkedChoices(edit, stored, before.conflicts ?? []);
@@ -224,7 +257,7 @@ export class DraftService {
         this.withInherited(principal, id, resolved),
       );
       const next = { ...resolved, content: withEdits(resolved, conflicts, stored, values) };
-      const text = await encryptReplacedSecrets(this.secrets, {
+      const text = await this.draftSecrets.protect({
         ...request,
         stored,
         before,

@@ -17,9 +17,11 @@ export class ProtectedWritesInterceptor implements NestInterceptor {
     const request = context.switchToHttp().getRequest<AuthenticatedRequest>();
     const { method, params, body, principal, routeOptions } = request;
     const env = (params as Named)?.env ?? (body as Named)?.env;
-    // The route that changes protection has its own rule.
+    // The route that changes protection has its own rule, and a preview of secrets only reads.
     const isWrite =
-      method !== 'GET' && method !== 'HEAD' && routeOptions.url?.endsWith('/protection') !== true;
+      method !== 'GET' &&
+      method !== 'HEAD' &&
+      !/\/(protection|secrets\/preview)$/.test(routeOptions.url ?? '');
     if (isWrite && principal !== undefined && typeof env === 'string' && env !== '')
       await this.protections.checkLogin(principal, env);
     return next.handle();
