@@ -33,9 +33,12 @@ export class LifecycleClient {
   ): Promise<CloneResult> {
     let sum: CloneResult = { drafts: 0, skipped: 0, warnings: [] };
     let after: string | undefined;
+    // A center that does not know the field would copy the secrets, so it must get the chance to reject it.
+    const secrets = clone.secrets ?? (source.kind === 'env' ? false : undefined);
     do {
       const step: CloneProgress = await this.requests.send('POST', `${pathOf(source)}/clone`, {
         ...clone,
+        secrets,
         after,
       });
       sum = {

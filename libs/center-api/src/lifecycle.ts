@@ -40,6 +40,8 @@ export interface Clone extends NewName {
   readonly description?: string;
   /** For an environment. Default: false. */
   readonly isProduction?: boolean;
+  /** For an environment: also copies its secrets. It needs the role `revealer` in the source. Default: false. */
+  readonly secrets?: boolean;
   /** For a namespace: the app that gets it. Default: the app of the source. */
   readonly app?: string;
 }

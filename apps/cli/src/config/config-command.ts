@@ -18,7 +18,6 @@ import { compare, compareArguments, promote, promoteArguments } from './editing/
 import { links, linksArguments } from './lifecycle/link-commands.js';
 import { publishArguments, release, rollback } from './releasing/release-commands.js';
 import { addRollouts, rolloutArguments } from './releasing/rollout-arguments.js';
-import { cleartextFlag } from './editing/cleartext.js';
 import { addSecrets } from './secrets/secret-arguments.js';
 import { addSessionCommands } from './access/session-commands.js';
 import { addSsoCommands } from './access/sso-commands.js';
@@ -91,8 +90,14 @@ function addEditing(make: MakeCommand): void {
       '[path=value...]',
       'values to set; parsed as JSON if valid, otherwise strings; an environment variable that holds text stays text',
     )
-    .option('--secret <path>', 'encrypt the value from stdin and set it at this path')
-    .option(...cleartextFlag)
+    .option(
+      '--secret [path]',
+      'encrypt the value from stdin and set it at this path; without a path, encrypt the only value, or the new ones that look like secrets',
+    )
+    .option(
+      '--cleartext',
+      'store new values that look like secrets unencrypted; a value that you set alone can also replace a secret',
+    )
     .option('--unset <path...>', 'delete these values, maps or list items')
     .option('--keep-draft <path...>', "resolve these conflicts with the draft's values")
     .option('--take-release <path...>', "resolve these conflicts with the current release's values")
@@ -109,7 +114,8 @@ function addEditing(make: MakeCommand): void {
     .option('--none', 'remove all bases');
   make('edit', 'edit the draft in $VISUAL or $EDITOR', edit)
     .argument('<namespace>', namespaceHelp)
-    .option(...cleartextFlag);
+    .option('--secret', 'encrypt new values that look like secrets')
+    .option('--cleartext', 'store new values that look like secrets unencrypted');
   make('discard', "delete the draft, including other users' unreleased changes", discard)
     .argument('<namespace>', namespaceHelp)
     .option('--dry-run', 'show the changes without discarding them');

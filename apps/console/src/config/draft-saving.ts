@@ -8,6 +8,7 @@ import {
 } from '@conclave/center-api';
 import { ConfigModelError, type DocumentFormat, mergeDrafts, valuesOf } from '@conclave/config-model';
 import { center, queries } from '../center.js';
+import { needsAnswer, type SecretAnswer } from '../secrets/secret-question.js';
 import { isTriedAgain } from './not-saved.js';
 import { ownEdits } from './own-edits.js';
 
@@ -54,9 +55,15 @@ export class DraftSaving {
   private readonly ownComments = new Set<string>();
   private savedAt = 0;
   private isSaving = false;
+  /** True while the store does not respond. */
+  private isWaiting = false;
   private isLeft = false;
-  /** The user has asked to store the next save without encryption. */
+  /** The user has asked to store the saved text without encryption. */
   private wantsCleartext = false;
+  /** The user's choice for the new secrets of the next save. */
+  private choice: SecretAnswer = {};
+  /** Resolves with the error of the last save, if it had one. */
+  private lastSave: Promise<unknown> = Promise.resolve();
 
   constructor(
     private readonly name: NamespaceName,
@@ -124,6 +131,18 @@ export class DraftSaving {
     void this.save();
   }
 
+  answer(choice: SecretAnswer): void {
+    this.choice = choice;
+    void this.save();
+  }
+
+  /** Saves the last input before the user leaves. Resolves with true if it needs the user's choice, and would be lost. */
+  async asksBeforeLeaving(): Promise<boolean> {
+    if (this.isDone || this.isWaiting) return false;
+    await this.lastSave;
+    return needsAnswer(await this.save());
+  }
+
   /** Saves the last input at once, because the user leaves the page. */
   leave(): void {
     window.clearTimeout(this.timer);
@@ -137,17 +156,24 @@ export class DraftSaving {
     if (this.isLeft && this.isDone) window.removeEventListener('beforeunload', this.keepTab);
   }
 
-  private async save(): Promise<void> {
-    if (this.isSaving || this.isDone) return;
+  private save(): Promise<unknown> {
+    if (this.isDone) return Promise.resolve();
+    if (!this.isSaving) this.lastSave = this.send();
+    return this.lastSave;
+  }
+
+  private async send(): Promise<unknown> {
     this.isSaving = true;
     const content = this.text;
-    const cleartext = this.wantsCleartext ? { cleartext: true } : {};
+    // Text that was typed since then may have a secret that the user has not been asked about.
+    const choices = this.wantsCleartext && content === this.seen.content ? { cleartext: true } : this.choice;
     this.wantsCleartext = false;
+    this.choice = {};
     let problem: unknown;
     try {
       const { revision: seen, base, format } = this.seen;
       this.saved(
-        await center().saveDraft(this.name, { content, format, seen, ...base, ...cleartext }),
+        await center().saveDraft(this.name, { content, format, seen, ...base, ...choices }),
         content,
       );
     } catch (error) {
@@ -156,10 +182,12 @@ export class DraftSaving {
     }
     this.isSaving = false;
     this.told.failed(problem);
-    const isRefused = problem !== undefined && !isTriedAgain(problem);
+    this.isWaiting = isTriedAgain(problem);
+    const isRefused = problem !== undefined && !this.isWaiting;
     // Rejected text is saved again only after it was changed.
     if (!this.isDone && (!isRefused || this.text !== content)) this.typed(this.text);
     this.endIfDone();
+    return problem;
   }
 
   private saved(draft: DraftDocument, content: string): void {

@@ -12,7 +12,6 @@ it('expands pasted references on request, and encrypts the values that include a
     });
   expect(read(false).edit).toMatchObject({ set: { A: 'a${PIN}' }, encrypt: ['PIN'] });
   expect(read(true).edit).toMatchObject({ set: { A: 'a12', B: 'b34' }, encrypt: ['PIN', 'A', 'B', 'D'] });
-  expect(read(true).keys).toContainEqual({ path: 'C', state: 'likely' });
   expect(JSON.stringify(read(true).changes)).not.toMatch(/12|34/);
 });
 

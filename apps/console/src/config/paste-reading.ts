@@ -8,7 +8,6 @@ import {
   type ExpandedValues,
   expandReferences,
   isSealed,
-  likelySecrets,
   parseEnvFile,
   parseStored,
   type PastedKind,
@@ -23,8 +22,8 @@ import { type Inherited, pathsBlankingSecrets } from './blanked-secrets.js';
 /** A pasted value that can be encrypted. */
 export interface PastedKey {
   readonly path: string;
-  /** `secret`: it replaces or includes a secret, so it is always encrypted. `likely`: it is not chosen, but probably should be. */
-  readonly state: 'plain' | 'likely' | 'chosen' | 'secret';
+  /** `secret`: it is declared as a secret, or replaces or includes one, so it is always encrypted. */
+  readonly state: 'plain' | 'chosen' | 'secret';
 }
 
 export interface PasteReading extends Partial<
@@ -121,11 +120,7 @@ function withIncludedSecrets(
   const secret = new Set(
     variablesIncluding(references, [...pathsOf('chosen'), ...pathsOf('secret'), ...overridden]),
   );
-  const likely = new Set(variablesIncluding(references, pathsOf('likely')));
-  return keys.map(({ path, state }) => {
-    if (secret.has(path)) return { path, state: 'secret' };
-    return { path, state: state === 'plain' && likely.has(path) ? 'likely' : state };
-  });
+  return keys.map(({ path, state }) => ({ path, state: secret.has(path) ? 'secret' : state }));
 }
 
 function keysOf(
@@ -143,10 +138,9 @@ function keysOf(
       typeof value === 'object' || value === '' || isSecret(value) ? [] : [[path, String(value)] as const],
     ),
   );
-  const likely = new Set([...likelySecrets(texts, chosen), ...declared.cleartextIn(texts)]);
-  return [...texts.keys()].map((path) => {
-    if (secrets.has(plainPath(path))) return { path, state: 'secret' };
-    if (chosen.includes(path)) return { path, state: 'chosen' };
-    return { path, state: likely.has(path) ? 'likely' : 'plain' };
+  return [...texts].map(([path, text]) => {
+    const isNewDeclared = declared.hides(path, text) && present.get(path) !== pasted.get(path);
+    if (secrets.has(plainPath(path)) || isNewDeclared) return { path, state: 'secret' };
+    return { path, state: chosen.includes(path) ? 'chosen' : 'plain' };
   });
 }

@@ -12,9 +12,7 @@ export function PasteSecrets({
 }) {
   const { say } = useTexts();
   if (keys.length === 0) return null;
-  const pathsOf = (wanted: PastedKey['state']): string[] =>
-    keys.filter(({ state }) => state === wanted).map(({ path }) => path);
-  const [chosen, likely] = [pathsOf('chosen'), pathsOf('likely')];
+  const chosen = keys.filter(({ state }) => state === 'chosen').map(({ path }) => path);
   return (
     <div role="group" aria-label={say('pasteEncrypt')} style={{ margin: '12px 0' }}>
       <div className="small dim">{say('pasteEncryptHint')}</div>
@@ -36,16 +34,6 @@ export function PasteSecrets({
           </label>
         ))}
       </div>
-      {likely.length > 0 && (
-        <div className="notice row" role="status">
-          <span className="grow">
-            {say('likelySecrets', { paths: likely.map(plainPath).join(say('listSeparator')) })}
-          </span>
-          <button type="button" className="button" onClick={() => choose([...chosen, ...likely])}>
-            {say('pasteEncryptLikely')}
-          </button>
-        </div>
-      )}
     </div>
   );
 }

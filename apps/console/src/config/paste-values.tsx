@@ -13,6 +13,7 @@ import { useMemo, useState } from 'react';
 import { Failure } from '../parts/failure.js';
 import { Diff } from '../parts/values.js';
 import { WriteButton } from '../parts/write-button.js';
+import { SaveFailure, type SecretAnswer, withAnswer } from '../secrets/secret-question.js';
 import { useTexts } from '../texts/texts.js';
 import { type Inherited } from './blanked-secrets.js';
 import { ExpandChoice, type Expansion } from './expand-choice.js';
@@ -45,13 +46,17 @@ export function PasteValues({
     () => readPaste({ kind, text, chosen, ...expansion }, { format, content }, secrets, inherited),
     [kind, text, chosen, expansion, format, content, secrets, inherited],
   );
-  const { edit, changes, keys, error } = reading;
+  const { changes, keys, error } = reading;
   const count = changes.filter(
     ({ after, isSecret, secretChange }) =>
       after !== undefined || (isSecret === true && secretChange !== 'removed'),
   ).length;
   const taking = useMutation({
-    mutationFn: () => take(edit),
+    mutationFn: (answer: SecretAnswer) => {
+      // The values that include a newly chosen secret are encrypted with it.
+      const pasted = { kind, text, chosen: [...chosen, ...(answer.encrypt ?? [])], ...expansion };
+      return take(withAnswer(readPaste(pasted, { format, content }, secrets, inherited).edit, answer));
+    },
     onSuccess: onClose,
   });
   return (
@@ -73,18 +78,19 @@ export function PasteValues({
           onChange={({ target }) => setText(target.value)}
         />
         {kind === 'env' && text.includes('$') && <ExpandChoice value={expansion} onChange={setExpansion} />}
-        <Failure error={taking.error ?? error} />
+        <Failure error={error} />
         {text !== '' && error === undefined && changes.length === 0 && (
           <p className="dim">{say('pasteNothing')}</p>
         )}
         <LostValues reading={reading} />
         <PasteSecrets keys={keys} choose={setChosen} />
         <Diff name="" changes={changes} />
+        <SaveFailure error={taking.error} answer={taking.mutate} />
         <div className="row">
           <WriteButton
             className="button primary"
             disabled={changes.length === 0 || taking.isPending}
-            onClick={() => taking.mutate()}
+            onClick={() => taking.mutate({})}
           >
             {say('takeValues', { count })}
           </WriteButton>

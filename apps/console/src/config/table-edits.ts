@@ -2,6 +2,7 @@ import { type EditDraft, type NamespaceName } from '@conclave/center-api';
 import { type ConfigValue } from '@conclave/config-model';
 import { useMutation, useMutationState } from '@tanstack/react-query';
 import { center, queries } from '../center.js';
+import { type SecretAnswer, withAnswer } from '../secrets/secret-question.js';
 import { isTriedAgain } from './not-saved.js';
 import { ownEdits } from './own-edits.js';
 
@@ -16,7 +17,11 @@ export interface TableEdits {
   readonly isWaiting: boolean;
   /** The reason why the last edit was refused. */
   readonly refusal: Error | null;
-  /** The paths that the last edit encrypted, because they replace secrets. */
+  /** Repeats the rejected edit with the user's choice for its new secrets. */
+  readonly answer: (answer: SecretAnswer) => Promise<unknown>;
+  /** Forgets the last edit's error. */
+  readonly reset: () => void;
+  /** The paths that the last edit encrypted without naming them. */
   readonly encrypted: readonly string[] | undefined;
   /** Repeats the last edit, and encrypts only the paths that it names. */
   readonly storeCleartext: () => void;
@@ -50,6 +55,8 @@ export function useTableEdits(name: NamespaceName): TableEdits {
     isSaving: waiting.length > 0,
     isWaiting: waiting.some(({ failures }) => failures > 0),
     refusal: editing.error,
+    answer: (answer) => editing.mutateAsync(withAnswer(editing.variables ?? {}, answer)),
+    reset: editing.reset,
     encrypted: editing.data?.encrypted,
     storeCleartext: () =>
       editing.mutate({ set: editing.variables?.set, encrypt: editing.variables?.encrypt, cleartext: true }),

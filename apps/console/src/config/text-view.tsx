@@ -1,12 +1,13 @@
 import { type NamespaceName, type NamespaceState } from '@conclave/center-api';
 import { EditorState, Transaction } from '@codemirror/state';
 import { EditorView } from '@codemirror/view';
+import { useBlocker } from '@tanstack/react-router';
 import { type ReactElement, useEffect, useRef, useState } from 'react';
 import { KeyWarnings } from '../declared/key-warnings.js';
 import { useEditorKeys } from '../declared/use-editor-keys.js';
-import { Failure } from '../parts/failure.js';
 import { useDenial } from '../parts/write-button.js';
 import { EncryptedNotice } from '../secrets/encrypted-notice.js';
+import { SaveFailure } from '../secrets/secret-question.js';
 import { useTexts } from '../texts/texts.js';
 import { CompetingEdits } from './competing-edits.js';
 import { DraftSaving, type Encrypted, seenIn } from './draft-saving.js';
@@ -35,6 +36,7 @@ export default function TextView({
   const [encrypted, setEncrypted] = useState<Encrypted>();
   const [lost, setLost] = useState<string>();
   const saver = useRef<DraftSaving>(null);
+  useBlocker({ shouldBlockFn: () => saver.current?.asksBeforeLeaving() ?? false, enableBeforeUnload: false });
   useEffect(() => {
     latest.current = state;
     saver.current?.follow(seenIn(state));
@@ -72,7 +74,11 @@ export default function TextView({
       {lost !== undefined && (
         <LostText restore={() => saver.current?.restore(lost)} close={() => setLost(undefined)} />
       )}
-      {isTriedAgain(error) ? <NotSaved /> : <Failure error={error} />}
+      {isTriedAgain(error) ? (
+        <NotSaved />
+      ) : (
+        <SaveFailure error={error} answer={(choice) => saver.current?.answer(choice)} />
+      )}
       {both.length > 0 && (
         <div className="notice" role="status">
           {say('draftMoved', { paths: both.join(say('listSeparator')) })}

@@ -18,12 +18,12 @@ import { useNavigate, useSearch } from '@tanstack/react-router';
 import { useMemo, useRef, useState } from 'react';
 import { read } from '../center.js';
 import { useKeyChecker, useKeyTimings } from '../declared/use-declared.js';
-import { Failure } from '../parts/failure.js';
 import { textOf } from '../parts/value-text.js';
 import { type Needs, WriteButton } from '../parts/write-button.js';
 import { EncryptedNotice } from '../secrets/encrypted-notice.js';
 import { AddSecret } from '../secrets/secret-actions.js';
 import { useViolationsAt } from '../preflight/use-preflight.js';
+import { SaveFailure } from '../secrets/secret-question.js';
 import { useTexts } from '../texts/texts.js';
 import { ago } from '../texts/time.js';
 import { AddKey } from './add-key.js';
@@ -59,12 +59,17 @@ export function ValueTable({ name, state }: ValueTableProps) {
   const rows = useRows(state, effective);
   const checker = useKeyChecker(state);
   const timingOf = useKeyTimings(state);
-  const { edit, typed, isSaving, isWaiting, refusal, encrypted, storeCleartext } = useTableEdits(name);
+  const { edit, typed, isSaving, isWaiting, refusal, answer, reset, encrypted, storeCleartext } =
+    useTableEdits(name);
   const violationsAt = useViolationsAt(name.env, state);
   const document = state.draft ?? state.current ?? { format: state.format, content: '' };
   const shown = rows.filter(
     (row) => (!isChangedOnly || row.change !== undefined) && isMatch(row, filter.toLowerCase()),
   );
+  const close = (): void => {
+    if (refusal !== null) reset();
+    setOpened(undefined);
+  };
   return (
     <>
       <CompetingEdits state={state} />
@@ -76,7 +81,18 @@ export function ValueTable({ name, state }: ValueTableProps) {
         showChangedOnly={setIsChangedOnly}
         open={state.format === 'text' ? undefined : setOpened}
       />
-      <Failure error={refusal} />
+      {opened !== 'paste' && (
+        <SaveFailure
+          error={refusal}
+          answer={(choice) =>
+            // This notice shows a further error.
+            void answer(choice).then(
+              () => setOpened(undefined),
+              () => undefined,
+            )
+          }
+        />
+      )}
       <EncryptedNotice paths={encrypted} storeCleartext={storeCleartext} />
       {hidden.length > 0 && (
         <div className="notice">{say('hiddenBases', { names: hidden.join(say('listSeparator')) })}</div>
@@ -85,7 +101,7 @@ export function ValueTable({ name, state }: ValueTableProps) {
       {opened === 'add' && (
         <AddKey
           checker={checker}
-          onClose={() => setOpened(undefined)}
+          onClose={close}
           add={(path, text) => {
             const isText = keepsJsonAsText(name.namespace, effective ?? document)(path, text);
             return edit({ set: { [path]: isText ? text : typedValue(text) } });
@@ -97,7 +113,7 @@ export function ValueTable({ name, state }: ValueTableProps) {
           secrets={secretPathsOf(state)}
           document={document}
           inherited={inherited}
-          onClose={() => setOpened(undefined)}
+          onClose={close}
           take={edit}
         />
       )}

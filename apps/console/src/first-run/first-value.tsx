@@ -3,10 +3,10 @@ import { useMutation, useQuery } from '@tanstack/react-query';
 import { Link } from '@tanstack/react-router';
 import { type FormEvent, useState } from 'react';
 import { authorName, center, read, rememberAuthor } from '../center.js';
-import { Failure } from '../parts/failure.js';
 import { NarrowTitle } from '../parts/narrow-title.js';
 import { valueOf } from '../parts/value-text.js';
 import { WriteButton } from '../parts/write-button.js';
+import { SaveFailure, type SecretAnswer } from '../secrets/secret-question.js';
 import { useTexts } from '../texts/texts.js';
 import { type TextKey } from '../texts/en.js';
 import { FirstInstance } from './first-instance.js';
@@ -43,7 +43,7 @@ export function FirstValue() {
   const { say } = useTexts();
   const { data: session } = useQuery(read.session());
   const [first, setFirst] = useState<First>({ ...suggested, name: authorName() });
-  const making = useMutation({ mutationFn: release });
+  const making = useMutation({ mutationFn: (answer: SecretAnswer) => release(first, answer) });
   const { data: envs = [] } = useQuery(read.envs());
   // A new environment needs the role for every app.
   const scope = { env: '*', app: envs.some(({ name }) => name === first.env) ? first.app : '*' };
@@ -51,12 +51,12 @@ export function FirstValue() {
   const submit = (event: FormEvent): void => {
     event.preventDefault();
     if (first.name.trim() !== '') rememberAuthor(first.name.trim());
-    making.mutate(first);
+    making.mutate({});
   };
   return (
     <main className="narrow">
       <NarrowTitle title={say('firstTitle')} text={say('firstText')} />
-      <Failure error={making.error} />
+      <SaveFailure error={making.error} answer={making.mutate} />
       <form className="panel body form" onSubmit={submit}>
         {fields
           .filter(([field]) => field !== 'name' || session?.user === undefined)
@@ -95,7 +95,7 @@ export function FirstValue() {
 }
 
 /** An earlier attempt may have failed halfway, so each step accepts that it was already done. */
-async function release({ env, app, namespace, path, value }: First): Promise<void> {
+async function release({ env, app, namespace, path, value }: First, answer: SecretAnswer): Promise<void> {
   // The administrator of one app cannot create environments, but can use an existing one.
   const hasEnv = (await center().envs()).some(({ name }) => name === env);
   const steps = [
@@ -108,6 +108,9 @@ async function release({ env, app, namespace, path, value }: First): Promise<voi
       if (!(error instanceof CenterError) || error.code !== 'already-exists') throw error;
     });
   }
-  await center().editDraft({ env, app, namespace }, { set: { [path]: valueOf(value, undefined) } });
+  await center().editDraft(
+    { env, app, namespace },
+    { set: { [path]: valueOf(value, undefined) }, ...answer },
+  );
   await center().release({ env, documents: [{ app, namespace }] });
 }

@@ -23,12 +23,13 @@ export function CloneDialog({ env, source, onClose }: CloneProps) {
   const owned = useOwnedApps();
   const [chosen, setChosen] = useState(source.kind === 'namespace' ? source.app : '');
   const app = owned.includes(chosen) ? chosen : (owned[0] ?? chosen);
+  const [secrets, setSecrets] = useState(false);
   const [progress, setProgress] = useState<{ done: number; total: number }>();
   const cloning = useMutation({
     mutationFn: () =>
       center().lifecycle.clone(
         source,
-        source.kind === 'namespace' ? { name, app } : { name },
+        { name, ...(source.kind === 'namespace' && { app }), ...(secrets && { secrets }) },
         (done, total) => setProgress({ done, total }),
       ),
     onSettled: reloadNames,
@@ -63,6 +64,17 @@ export function CloneDialog({ env, source, onClose }: CloneProps) {
               onChange={({ target }) => setName(target.value)}
             />
           </fieldset>
+          {source.kind === 'env' && (
+            <label className="row">
+              <input
+                type="checkbox"
+                checked={secrets}
+                disabled={cloning.isPending}
+                onChange={({ target }) => setSecrets(target.checked)}
+              />
+              {say('cloneSecrets')}
+            </label>
+          )}
           <Failure error={cloning.error} />
           {progress !== undefined && (
             <p role="status">{say(cloning.isError ? 'cloneInterrupted' : 'cloneProgress', progress)}</p>

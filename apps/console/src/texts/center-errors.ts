@@ -99,6 +99,7 @@ const summaries: Readonly<Record<FailureCode, string> & Partial<Record<FailureRe
   'secrets-differ': '目标版本的密文与当前不同，未做任何更改。请选择保留还是恢复密文',
   'preflight-rejected': '预检未通过，未发布。请修正配置，或填写原因后忽略预检',
   'preflight-unacknowledged': '其他应用未通过预检，未发布。请修正配置，或确认接受该结果',
+  'likely-secrets': '有些值疑似敏感信息，未保存。请选择加密或以明文保存',
   'no-master-key': '配置中心缺少主密钥，无法处理密文',
   'missing-keys': '有实例缺少解密所需的密钥',
   'approval-required': '此环境受保护，变更须经审批并由发布者执行',

@@ -22,6 +22,7 @@ export const lifecycleEn = {
   cloneText: 'Released values are copied into drafts. No instance gets them until you release them.',
   cloneName: 'Name of the clone',
   cloneIntoApp: 'App of the clone',
+  cloneSecrets: 'Also copy secrets',
   cloneNow: 'Clone',
   cloneProgress: 'Copied {{done}} of {{total}}',
   cloneInterrupted: 'Stopped after {{done}} of {{total}}. Clone again with the same name to continue.',
@@ -30,7 +31,7 @@ export const lifecycleEn = {
   'cloneWarning_link-removed':
     '{{name}} in {{env}} does not extend {{base}}, which is private or deleted. Add the values that it inherited.',
   cloneWarning_encrypted:
-    '{{name}} in {{env}} has encrypted values that only the source can decrypt. Encrypt them again.',
+    '{{name}} in {{env}} has secrets that were not copied. Set their values before you release it.',
   'cloneWarning_not-copied':
     '{{name}} in {{env}} was not copied, because its release is unreadable or too large.',
   delete_env: 'Delete environment',
@@ -97,6 +98,7 @@ export const lifecycleZh: Readonly<Record<keyof typeof lifecycleEn, string>> = {
   cloneText: '已发布的配置会复制为草稿。发布之前，任何实例都不会收到这些配置。',
   cloneName: '副本名称',
   cloneIntoApp: '副本所属应用',
+  cloneSecrets: '同时复制密文',
   cloneNow: '克隆',
   cloneProgress: '已复制 {{done}} 项，共 {{total}} 项',
   cloneInterrupted: '已复制 {{done}} 项后中断，共 {{total}} 项。使用相同名称再次克隆即可继续。',
@@ -104,7 +106,7 @@ export const lifecycleZh: Readonly<Record<keyof typeof lifecycleEn, string>> = {
   openClone: '打开副本',
   'cloneWarning_link-removed':
     '{{base}} 是私有的或已删除，因此 {{env}} 中的 {{name}} 未关联它。请补充原先继承的配置。',
-  cloneWarning_encrypted: '{{env}} 中的 {{name}} 含有只能在原位置解密的值，请重新加密。',
+  cloneWarning_encrypted: '{{env}} 中的 {{name}} 含有未复制的密文，请在发布前设置这些值。',
   'cloneWarning_not-copied': '{{env}} 中的 {{name}} 未被复制，因为其发布内容无法读取或过大。',
   delete_env: '删除环境',
   delete_app: '删除应用',

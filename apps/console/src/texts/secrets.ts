@@ -16,7 +16,14 @@ export const secretsEn = {
   secretWasCleartext:
     'The previous value was released in cleartext. Logs, backups and caches keep it, so change the credential. After the next release, you can purge the cleartext releases in Settings.',
   secretOpenSettings: 'Open Settings',
-  secretsEncrypted: 'These values replace secrets, so they were encrypted: {{paths}}',
+  secretsEncrypted: 'These values are secrets, so they were encrypted: {{paths}}',
+  secretQuestion:
+    'Not saved yet. These values look like secrets: {{paths}}. Encrypt them, unless a client reads them over HTTP.',
+  secretQuestionNoKeyring:
+    'Not saved yet. These values look like secrets: {{paths}}. To encrypt them, the config center needs a keyring (--center-keyring).',
+  secretWholeText: 'the whole text',
+  secretEncryptAndSave: 'Encrypt and save',
+  secretSaveCleartext: 'Save as cleartext',
   secretsStoreCleartext: 'Store as cleartext',
   secretsTitle: 'Secrets',
   secretsBackup:
@@ -80,7 +87,13 @@ export const secretsZh: Readonly<Record<keyof typeof secretsEn, string>> = {
   secretWasCleartext:
     '原值曾以明文发布，仍留在日志、备份和缓存中，请更换该凭据。下次发布后，可在设置中清除含明文的版本。',
   secretOpenSettings: '打开设置',
-  secretsEncrypted: '以下值替换的是密文，因此已加密：{{paths}}',
+  secretsEncrypted: '以下值属于敏感信息，因此已加密：{{paths}}',
+  secretQuestion: '尚未保存。以下值疑似敏感信息：{{paths}}。除非有客户端通过 HTTP 读取，否则请加密。',
+  secretQuestionNoKeyring:
+    '尚未保存。以下值疑似敏感信息：{{paths}}。配置中心需要主密钥文件（--center-keyring）才能加密。',
+  secretWholeText: '整个文本',
+  secretEncryptAndSave: '加密并保存',
+  secretSaveCleartext: '以明文保存',
   secretsStoreCleartext: '以明文存储',
   secretsTitle: '密文',
   secretsBackup: '快照不包含主密钥文件。请单独备份，否则恢复后将无法解密。',

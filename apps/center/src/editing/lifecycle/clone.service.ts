@@ -38,6 +38,7 @@ export class CloneService {
     const target = targetOf(source, step);
     principal.check('viewer', [objectScope(source)]);
     principal.check('admin', [{ ...objectScope(target), env: '*', namespace: '*' }]);
+    if (step.secrets === true) principal.check('revealer', [objectScope(source)]);
     await this.catalogue.require(source, principal);
     if (target.kind === 'namespace')
       await this.catalogue.require({ kind: 'app', app: target.app }, principal);
@@ -45,11 +46,13 @@ export class CloneService {
     const all = await this.sourceKeys(source);
     const left = all.filter((key) => key > (step.after ?? ''));
     const keys = left.slice(0, rowsPerStep);
+    // A secret leaves its environment only on request.
+    const copiesSecrets = source.kind !== 'env' || step.secrets === true;
     const copied: Copied[] = [];
     for (let at = 0; at < keys.length; at += rowsAtOnce) {
       const copies = keys
         .slice(at, at + rowsAtOnce)
-        .map((key) => this.copier.copy(key, { source, target }, principal));
+        .map((key) => this.copier.copy(key, { source, target, copiesSecrets }, principal));
       copied.push(...(await Promise.all(copies)));
     }
     await checkNotDeleted(this.client, [target]);
@@ -116,10 +119,11 @@ export class CloneService {
   }
 }
 
-function targetOf(source: CatalogueObject, { name, app, isProduction }: CloneStep): CatalogueObject {
+function targetOf(source: CatalogueObject, { name, app, isProduction, secrets }: CloneStep): CatalogueObject {
   if (app !== undefined && source.kind !== 'namespace') throw notApplicable('app', 'a namespace');
   if (isProduction !== undefined && source.kind !== 'env')
     throw notApplicable('isProduction', 'an environment');
+  if (secrets !== undefined && source.kind !== 'env') throw notApplicable('secrets', 'an environment');
   if (source.kind === 'env') return { kind: 'env', env: name };
   return source.kind === 'app'
     ? { kind: 'app', app: name }

@@ -1,6 +1,6 @@
 import { type CloneStep } from '@conclave/center-api';
 import { ApiPropertyOptional } from '@nestjs/swagger';
-import { IsOptional, IsString } from 'class-validator';
+import { IsBoolean, IsOptional, IsString } from 'class-validator';
 import { CreateEnvDto } from '../../catalogue/catalogue.dto.js';
 
 export class CloneDto extends CreateEnvDto implements CloneStep {
@@ -10,6 +10,11 @@ export class CloneDto extends CreateEnvDto implements CloneStep {
   @IsOptional()
   @IsString()
   readonly app?: string;
+
+  @ApiPropertyOptional({ description: 'For an environment: also copy its secrets. Default: false.' })
+  @IsOptional()
+  @IsBoolean()
+  readonly secrets?: boolean;
 
   @ApiPropertyOptional({ description: 'The `next` of the previous response.' })
   @IsOptional()

@@ -32,6 +32,8 @@ import { fittedRow } from '../draft/draft.service.js';
 interface Cloning {
   readonly source: CatalogueObject;
   readonly target: CatalogueObject;
+  /** Otherwise the drafts keep the source's ciphertext, which blocks their release until it is replaced. */
+  readonly copiesSecrets: boolean;
 }
 
 export interface Copied {
@@ -91,7 +93,9 @@ export class RowCopier {
     );
     const allowed = await this.extendable(to, bases);
     const original = { format: current.row.format, content: current.content };
-    const text = { ...original, content: await this.secrets.cloned(principal, from, to, original) };
+    const text = cloning.copiesSecrets
+      ? { ...original, content: await this.secrets.cloned(principal, from, to, original) }
+      : original;
     const note = { by, at: this.clock.wall() };
     const changes = notesAfter(undefined, undefined, text, note);
     const row = { ...text, extends: allowed, basedOn: 0n, changes, savedAt: note.at, savedBy: by };
@@ -103,7 +107,9 @@ export class RowCopier {
       .filter((base) => !allowed.includes(base))
       .map((base): CloneWarning => ({ ...to, kind: 'link-removed', base: refText(base) }));
     const ciphertexts = original.content.match(/\benc:v\d+:[\w.:-]*/g) ?? [];
-    if (ciphertexts.some((each) => text.content.includes(each))) warnings.push({ ...to, kind: 'encrypted' });
+    const draft = revision === undefined ? (await readNamespace(this.client, to)).draft?.row : text;
+    if (ciphertexts.some((each) => draft?.content.includes(each)))
+      warnings.push({ ...to, kind: 'encrypted' });
     // An interrupted run has lost its warnings, so a repeated one gives them again.
     return { outcome: revision !== undefined ? 'draft' : 'skipped', warnings };
   }

@@ -4,9 +4,11 @@ import {
   changeCount,
   changedSettings,
   type DraftDocument,
+  type EditDraft,
   editsOf,
   type NamespaceName,
   secretPathsOf,
+  type SecretValue,
   settingsBetween,
   shownChange,
 } from '@conclave/center-api';
@@ -32,8 +34,14 @@ import {
   settingEntries,
   settingLines,
 } from '../base/changes.js';
-import { reportEncrypted } from './cleartext.js';
 import { type ConflictChoices, conflictLines } from './conflicts.js';
+import {
+  checkHasSecret,
+  checkSecretFlags,
+  reportEncrypted,
+  saveWithChoice,
+  type SecretFlags,
+} from './secret-choice.js';
 import { timedChangeLines, warnOfSet } from '../reading/declared-command.js';
 import { valueIn } from '../reading/get-command.js';
 import { requireEnv } from '../base/known-names.js';
@@ -43,10 +51,8 @@ import { noteProductionMark } from '../base/production-notice.js';
 import { type ConfigSession } from '../base/session.js';
 import { assignedValue, assignmentOf, namespaceOf } from '../base/words.js';
 
-interface SetOptions extends ConflictChoices {
+interface SetOptions extends ConflictChoices, SecretFlags {
   readonly unset?: readonly string[];
-  readonly secret?: string;
-  readonly cleartext?: boolean;
   readonly create?: boolean;
   readonly format?: DocumentFormat;
 }
@@ -59,28 +65,26 @@ export async function set(
   { unset = [], secret, cleartext, create = false, format, keepDraft, takeRelease }: SetOptions,
 ): Promise<void> {
   const named = [words, unset, keepDraft ?? [], takeRelease ?? []].flat().length;
-  if (named === 0 && secret === undefined) {
-    throw new UsageError('nothing to set; pass path=value or --unset path');
+  if (named === 0 && typeof secret !== 'string') {
+    throw new UsageError('nothing to set; pass path=value, --secret path or --unset path');
   }
   // A word after the path is probably the secret, so the error must not repeat it.
-  if (named > 0 && secret !== undefined) {
+  if (named > 0 && typeof secret === 'string') {
     throw new UsageError(
-      '--secret sets one value, from stdin; nothing was changed; set other values separately',
+      '--secret sets one value, from stdin; nothing was changed; set other values separately, or put --secret after the assignments',
     );
   }
-  if (cleartext === true && secret !== undefined)
-    throw new UsageError(
-      '--secret and --cleartext contradict each other; nothing was changed; pass one of them',
-    );
-  const secrets = secret === undefined ? [] : [await readSecret(session.terminal, secret)];
+  checkSecretFlags({ secret, cleartext });
+  const typedSecret = typeof secret === 'string' ? [await readSecret(session.terminal, secret)] : undefined;
   const name = namespaceOf(ref, session.env);
   const edit = {
     set: await valuesToSet(session, name, words),
     remove: unset,
     keepDraft,
     takeRelease,
-    cleartext,
   };
+  const secrets = typedSecret ?? (secret === true && named === 1 ? scalarsOf(edit.set) : []);
+  if (secret === true && secrets.length === 0) await checkHasSecret(session, name, edit.set);
   await checkUnset(session, name, unset);
   if (create) {
     const names = await ExistingNames.read(session.center);
@@ -92,7 +96,9 @@ export async function set(
   }
   if (secrets.length === 0) await warnOfRequests(session, [name]);
   const saving =
-    secrets.length > 0 ? saveSecrets(session, ref, secrets) : session.center.editDraft(name, edit);
+    secrets.length > 0
+      ? saveSecrets(session, ref, secrets)
+      : saveEdit(session, name, edit, { secret, cleartext });
   const draft = await saving.catch((error: unknown) => {
     if (!(error instanceof CenterError) || error.code !== 'not-found') throw error;
     // The center recommends creating a name only if the user may do so, and no deleted object reserves it.
@@ -100,6 +106,27 @@ export async function set(
   });
   showDraft(session, ref, draft);
   await warnOfSet(session, name, edit.set);
+}
+
+/** A choice for several values must not decrypt a secret among them, so only a value that is set alone can replace one. */
+function saveEdit(
+  { center }: ConfigSession,
+  name: NamespaceName,
+  edit: EditDraft,
+  flags: SecretFlags,
+): Promise<DraftDocument> {
+  const { set: values = {}, keepDraft = [] } = edit;
+  const isAlone =
+    Object.keys(values).length + keepDraft.length === 1 && scalarsOf(values).length + keepDraft.length === 1;
+  if (flags.cleartext === true && isAlone) return center.editDraft(name, { ...edit, cleartext: true });
+  return saveWithChoice(flags, (choices) => center.editDraft(name, { ...edit, ...choices }));
+}
+
+/** The values that can be a secret: neither a map nor a list, and not empty. */
+function scalarsOf(values: Readonly<Record<string, ConfigValue>>): readonly SecretValue[] {
+  return Object.entries(values).flatMap(([path, value]) =>
+    typeof value === 'object' || value === '' ? [] : [{ path, value: String(value) }],
+  );
 }
 
 /** Parses the assignments. A variable's text is sent as it was typed, because parsing would lose its spelling. */
@@ -168,11 +195,8 @@ export async function extend(
 }
 
 /** `conclave config edit`: opens the whole draft in the user's editor. */
-export async function edit(
-  session: ConfigSession,
-  ref: string,
-  { cleartext }: Pick<SetOptions, 'cleartext'> = {},
-): Promise<void> {
+export async function edit(session: ConfigSession, ref: string, flags: SecretFlags = {}): Promise<void> {
+  checkSecretFlags(flags);
   const name = namespaceOf(ref, session.env);
   const { draft, current, format } = await session.center.namespace(name);
   const input = {
@@ -182,7 +206,9 @@ export async function edit(
   const seen = { seen: draft?.revision ?? '0', ...baseForSave({ draft, current }) };
   await warnOfRequests(session, [name]);
   const saved = await editAndSave(session.terminal, input, (content) =>
-    session.center.saveDraft(name, { content, format, ...seen, cleartext }),
+    saveWithChoice(flags, (choices) =>
+      session.center.saveDraft(name, { content, format, ...seen, ...choices }),
+    ),
   );
   if (saved === undefined) session.terminal.tell('nothing was changed');
   else showDraft(session, ref, saved);

@@ -14,7 +14,7 @@ import {
 } from '@conclave/center-api';
 import { type Command } from 'commander';
 import { changeLines, changedSettingLines, counted, pathName } from '../base/changes.js';
-import { cleartextFlag, reportEncrypted } from './cleartext.js';
+import { reportEncrypted } from './secret-choice.js';
 import { warnOfRequests } from '../base/open-requests.js';
 import { type ConfigSession } from '../base/session.js';
 import { namespaceOf } from '../base/words.js';
@@ -32,7 +32,7 @@ export function promoteArguments(command: Command): void {
     .requiredOption('--to <env>', 'environment whose draft receives the values')
     .option('--extends', 'promote the list of extended namespaces, and only the values that you name')
     .option('--secrets', 'also promote secrets; needs the role revealer in the source environment')
-    .option(...cleartextFlag)
+    .option('--cleartext', 'do not encrypt plain values that replace secrets')
     .option('--prune', 'also delete values that only the target environment has')
     .option('--overwrite', 'replace conflicting changes in the target draft')
     .option('--dry-run', 'show the changes without saving them');

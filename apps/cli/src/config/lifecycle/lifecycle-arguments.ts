@@ -87,6 +87,7 @@ function addChanges(kind: Kind, group: Command, make: Make): void {
       );
   }
   if (kind === 'env') {
+    cloning.option('--secrets', 'also copy secrets; needs the role revealer in the source environment');
     for (const command of [creating, cloning])
       command.option('--no-production', 'do not mark it, although its name is prod or production');
     editing

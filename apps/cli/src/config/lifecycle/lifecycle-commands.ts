@@ -176,14 +176,14 @@ export const clone =
     session: ConfigSession,
     name: string,
     newName: string,
-    { description, production }: Settings,
+    { description, production, secrets }: Settings & { readonly secrets?: boolean },
   ): Promise<void> => {
     const target = objectOf(kind, newName);
     const names =
       target.kind === 'namespace' ? { name: target.namespace, app: target.app } : { name: newName };
     const result = await session.center.lifecycle.clone(
       objectOf(kind, name),
-      { ...names, description, isProduction: production },
+      { ...names, description, isProduction: production, secrets },
       (done, total) => {
         if (done < total) session.terminal.tell(`copied ${done} of ${total}`);
       },
@@ -194,6 +194,11 @@ export const clone =
       ...result.warnings.map(
         (warning) => `warning: ${refText(warning)} in ${warning.env} ${warningText(warning)}`,
       ),
+      ...(kind === 'env' && result.warnings.some((warning) => warning.kind === 'encrypted')
+        ? [
+            `to copy the secrets of a namespace, run: conclave config promote NAMESPACE --env ${name} --to ${newName} --secrets --overwrite`,
+          ]
+        : []),
     ]);
     if (kind === 'env')
       noteProductionMark(session, { name: newName, isProduction: production ?? isProductionName(newName) });
@@ -204,7 +209,7 @@ function warningText({ kind, base }: CloneWarning): string {
     case 'link-removed':
       return `does not extend ${base}, which is private or deleted; add the values that it inherited`;
     case 'encrypted':
-      return 'has encrypted values that only the source can decrypt; encrypt them again';
+      return 'has secrets that were not copied; set their values before you release it';
     case 'not-copied':
       return 'was not copied, because its release is unreadable or too large';
   }

@@ -15,7 +15,6 @@ import {
   KeyChecker,
   type KeyWarning,
   refText,
-  SecretPaths,
   valuesOf,
 } from '@conclave/config-model';
 import { tableLines, visible } from '../../table.js';
@@ -89,9 +88,7 @@ export async function warnOfSet(
     if (!(error instanceof CenterError)) throw error;
   });
   if (result === undefined) return;
-  const secrets = new SecretPaths(result.keys.filter(({ secret }) => secret).map(({ path }) => path));
   for (const warning of new KeyChecker(result).warnings(values)) terminal.tell(warningLine(name, warning));
-  for (const path of secrets.cleartextIn(values)) terminal.tell(cleartextLine(name, path));
 }
 
 export function warnOfRelease({ terminal }: ConfigSession, { env, documents }: ReleaseOutcome): void {
