@@ -121,7 +121,6 @@ describe('a .env file', () => {
     file: string,
     secrets: readonly string[] = [],
     isReadOnly = false,
-    cleartext = false,
   ) {
     const options = { ...name(namespace), secrets, isSingleFile: true };
     const { documents } = await readSource(fixture.as(user), [singleFile('.env', new Blob([file]))], options);
@@ -130,7 +129,6 @@ describe('a .env file', () => {
       create: true,
       compareReleases: isReadOnly,
       isReadOnly,
-      cleartext,
     });
   }
   const importEnv = async (...given: Parameters<typeof planEnv>) =>
@@ -148,8 +146,7 @@ describe('a .env file', () => {
       expect(first).toMatchObject({
         outcome: 'new',
         format,
-        encrypt: ['DB_PASSWORD', 'API_TOKEN'],
-        cleartextSecrets: [],
+        notices: ['encrypts: DB_PASSWORD', 'encrypts new secrets: API_TOKEN'],
       });
       expect(JSON.stringify(await fixture.as('root').namespace(name(format)))).not.toContain('hunter');
       await release(format);
@@ -174,8 +171,9 @@ describe('a .env file', () => {
   );
 
   it('is compared with the release, whatever the draft has', async () => {
-    const imported = await importEnv('ann', 'drift', text, ['DB_PASSWORD'], false, true);
-    expect(imported?.cleartextSecrets).toEqual(['API_TOKEN']);
+    await fixture.as('ann').createNamespace('shop', { name: 'drift' });
+    await fixture.as('ann').editDraft(name('drift'), { set: { API_TOKEN: 'abc' }, cleartext: true });
+    await importEnv('ann', 'drift', text, ['DB_PASSWORD']);
     expect(await drift('ann', 'drift', text)).toEqual({ state: 'none' });
     await release('drift');
     const changed = text.replace('hunter2', 'hunter3').replace('007', '7');
@@ -198,7 +196,7 @@ describe('a .env file', () => {
     const check = (user: User, ...flags: readonly string[]) =>
       fixture.import(file, '--app', 'shop', '--user', `${user}:${password}`, '--fail-on-drift', ...flags);
     const unreleased = await check('ann', '--secret', 'DB_PASSWORD', '--output', 'json');
-    expect(unreleased.text).toMatch(/look like secrets: API_TOKEN[^]*"state": "none"/);
+    expect(unreleased.text).toMatch(/"state": "none"/);
     expect(unreleased.text).not.toContain('hunter');
     await importEnv('ann', 'env', text, ['DB_PASSWORD']);
     await release('env');

@@ -131,3 +131,47 @@ describe("the file of Apollo's Export button", () => {
     expect(text).toContain('invalid or truncated');
   });
 });
+
+describe('a new value that looks like a secret', () => {
+  const content = 'host: db\npassword: hunter2\n';
+
+  it('rejects its file before anything is created', async () => {
+    const { code, text } = await importFile('undecided', 'main.yaml', content);
+    expect(text).toMatch(/look like secrets: password; .*--secret.*--cleartext/);
+    expect([code, text.includes('hunter2')]).toEqual([2, false]);
+    expect(await fixture.api.apps()).not.toContainEqual(expect.objectContaining({ name: 'undecided' }));
+  });
+
+  it.each([
+    ['--secret', /password: enc:v1:/],
+    ['--cleartext', /password: hunter2/],
+  ])('is stored as %s says, and later imports change nothing', async (flag, stored) => {
+    const app = flag.slice(2);
+    await importFile(app, 'main.yaml', content, flag);
+    await fixture.run(`config release ${app}/main`);
+    for (const flags of [[], ['--secret'], ['--cleartext']])
+      expect((await importFile(app, 'main.yaml', content, ...flags)).text).toContain('1 unchanged');
+    const { current, draft } = await fixture.api.namespace(idOf(app));
+    expect([current?.content, draft]).toEqual([expect.stringMatching(stored), null]);
+  });
+
+  it('is encrypted in a .env file, even with --cleartext', async () => {
+    await importFile('always', '.env', 'SHOP_MAINTENANCE_KEY=hunter2', '--cleartext');
+    expect(await draftOf(idOf('always', 'env'))).toMatch(/^SHOP_MAINTENANCE_KEY: enc:v1:/);
+  });
+});
+
+describe('an encrypted Nacos document', () => {
+  it.each([
+    ['cipher-aes-a.properties', '# hunter1\nsigning=hunter0\nsigning=hunter2\n'],
+    ['cipher-aes-b.yaml', 'partners:\n  - signing: hunter2 # hunter1\n'],
+    ['cipher-aes-c.xml', '<signing>hunter2</signing>'],
+  ])('named %s keeps no cleartext, and can be imported again', async (name, content) => {
+    const archive = fixture.zip({ [`DEFAULT_GROUP/${name}`]: content });
+    expect((await fixture.import(archive, '--create', '--cleartext')).code).toBe(0);
+    const draft = await draftOf(idOf('DEFAULT_GROUP', name));
+    expect(draft).toContain('enc:v1:');
+    expect(draft).not.toContain('hunter');
+    expect((await fixture.import(archive)).text).toContain('1 unchanged');
+  });
+});

@@ -142,7 +142,7 @@ describe('importing into a namespace with secrets', () => {
     expect((await fixture.import(folder)).code).toBe(0);
     const draft = await fixture.run('config get vault/repeated --draft');
     expect(draft).not.toContain('hunter2');
-    expect(draft).toContain('# a=1\na=2\ndb.password=enc:');
+    expect(draft).toContain('was removed\na=2\ndb.password=enc:');
     expect((await fixture.import(folder)).text).toContain('1 unchanged');
   });
 

@@ -76,8 +76,10 @@ export async function importFile(world: World, each: Target & Import): Promise<v
   const options = { env, isSingleFile: true, secrets, expand };
   const { documents, rejected } = await readSource(center, [file], options);
   if (documents.length === 0) throw new Error(`${file.path} was not read: ${rejected.at(0)?.reason}`);
-  await importDocuments(center, documents, { env, overwrite: true }).catch((error: unknown) => {
-    if (!(error instanceof CenterError)) throw error;
-    world.note('the import has failed', error.message);
-  });
+  await importDocuments(center, documents, { env, overwrite: true, cleartext: true }).catch(
+    (error: unknown) => {
+      if (!(error instanceof CenterError)) throw error;
+      world.note('the import has failed', error.message);
+    },
+  );
 }

@@ -23,12 +23,16 @@ const choiceSettings: Readonly<Record<ImportChoice, ImportSettings>> = {
   overwrite: { overwrite: true },
   expand: { expand: true, expandAll: true },
   'no-expand': { expand: false, expandAll: false },
+  secret: { encryptLikely: true },
+  cleartext: { cleartext: true },
 };
 
 /** A decision about one file does not apply to the next one. */
 const undecided: ImportSettings = {
   isDefaultEnv: true,
   overwrite: false,
+  encryptLikely: false,
+  cleartext: false,
   expand: undefined,
   expandAll: undefined,
 };
@@ -59,6 +63,8 @@ async function preview(
     env,
     create: true,
     overwrite: settings.overwrite,
+    encryptLikely: settings.encryptLikely,
+    cleartext: settings.cleartext,
     onProgress,
   });
   return { ...source, documents, rejected: [...source.rejected, ...rejected] };

@@ -10,6 +10,8 @@ export interface ImportSettings extends Expansion {
   readonly encoding?: string | undefined;
   readonly forceEncoding?: boolean | undefined;
   readonly layout?: Layout | undefined;
+  readonly encryptLikely?: boolean | undefined;
+  readonly cleartext?: boolean | undefined;
   readonly overwrite?: boolean | undefined;
   /** False once the user has confirmed the environment of the page for this file. */
   readonly isDefaultEnv?: boolean | undefined;

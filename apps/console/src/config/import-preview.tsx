@@ -27,7 +27,6 @@ export function ImportPreview({
   const reasonText = useReasonText();
   const isEmpty = documents.length + rejected.length === 0;
   const offered = new Set(rejected.flatMap(({ choices = [] }) => choices));
-  const cleartext = documents.flatMap(({ cleartextSecrets = [] }) => cleartextSecrets);
   return (
     <>
       {(isEmpty || rejected.length > 0) && (
@@ -41,9 +40,6 @@ export function ImportPreview({
             </button>
           ))}
         </div>
-      )}
-      {cleartext.length > 0 && (
-        <div className="notice">{say('likelySecrets', { paths: cleartext.join(say('listSeparator')) })}</div>
       )}
       {notices.map((notice) => (
         <p key={notice} className="small dim">

@@ -6,7 +6,6 @@ export const bringingEn = {
   pasteEncrypt: 'Values to encrypt',
   pasteEncryptHint:
     'Select the values to encrypt before they are stored. Instances decrypt them with CONCLAVE_SECRET_KEY.',
-  likelySecrets: 'These values look like secrets, but are not encrypted: {{paths}}',
   pasteRepeated: 'Repeated names keep their last value: {{names}}',
   pasteTruncated: 'An unquoted # starts a comment. If it belongs to the value, add quotes: {{names}}',
   pasteUnbraced: 'References without braces are not expanded: {{names}}',
@@ -39,7 +38,6 @@ export const bringingZh: Readonly<Record<keyof typeof bringingEn, string>> = {
   pasteNothing: '草稿中已包含这些配置。',
   pasteEncrypt: '要加密的值',
   pasteEncryptHint: '勾选的值会先加密再存储。实例使用 CONCLAVE_SECRET_KEY 解密。',
-  likelySecrets: '以下值疑似敏感信息，但未加密：{{paths}}',
   pasteRepeated: '以下名称重复出现，将使用最后一个值：{{names}}',
   pasteTruncated: '引号外的 # 表示注释开始。如果它是值的一部分，请加上引号：{{names}}',
   pasteUnbraced: '不带花括号的引用不会展开：{{names}}',

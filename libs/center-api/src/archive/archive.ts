@@ -104,8 +104,8 @@ function chosenEnvFile(
   if (isSingleFile === true && kind === 'folder' && isEnvFile(path)) return path;
   if (namespace === undefined && secrets.length === 0 && !expand && !expandAll) return undefined;
   throw invalidSource(
-    'a namespace (--namespace), secrets (--secret) and expansion (--expand, --expand-all) apply only to a single .env file',
-    'choose a file such as .env, .env.production or production.env',
+    'a namespace (--namespace), names of secrets (--secret NAME) and expansion (--expand, --expand-all) apply only to a single .env file',
+    'choose a file such as .env or production.env; for other files, pass --secret without names',
   );
 }
 

@@ -1,4 +1,5 @@
 import { type DocumentFormat, type References } from '@conclave/config-model';
+import { type FailureCode, type FailureReason } from '../failure.js';
 
 /** One document of an archive, with its original names. */
 export interface ArchivedDocument {
@@ -29,19 +30,26 @@ export interface ArchivedDocument {
   readonly references?: References;
   /** The paths that the config center encrypts before it stores the draft. */
   readonly encrypt?: readonly string[];
-  /** The paths that are probably secrets, but are not encrypted. */
-  readonly cleartextSecrets?: readonly string[];
+  /** True for a document that its source keeps encrypted as a whole. */
+  readonly isConfidential?: boolean;
   /** What the user should know about how the file was read. */
   readonly notices?: readonly string[];
 }
 
 /** A decision of the user that resolves a rejection. The console offers each one as a button. */
-export type ImportChoice = 'env' | 'overwrite' | 'expand' | 'no-expand';
+export type ImportChoice = 'env' | 'overwrite' | 'expand' | 'no-expand' | 'secret' | 'cleartext';
 
 /** A file that is not imported. */
 export interface ListedFile {
   readonly file: string;
   readonly reason: string;
+}
+
+export interface RejectedDocument extends ListedFile {
+  /** Absent when the file itself is the cause. */
+  readonly code?: FailureCode;
+  /** The `reason` of the error that has this code. */
+  readonly failureReason?: FailureReason;
   readonly choices?: readonly ImportChoice[];
 }
 
@@ -59,7 +67,7 @@ export interface Archive {
 /** The contents of a folder, an archive or a single file. Each file is in at most one list. */
 export interface ImportSource extends Archive {
   /** Documents that cannot be read. */
-  readonly rejected: readonly ListedFile[];
+  readonly rejected: readonly RejectedDocument[];
   /** Notices about the source as a whole. */
   readonly notices: readonly string[];
 }
@@ -70,13 +78,13 @@ export class DocumentRejection extends Error {
 
   constructor(
     message: string,
-    private readonly choices?: readonly ImportChoice[],
+    private readonly details: Omit<RejectedDocument, keyof ListedFile> = {},
   ) {
     super(message);
   }
 
-  listed(file: string): ListedFile {
-    return { file, reason: this.message, ...(this.choices && { choices: this.choices }) };
+  listed(file: string): RejectedDocument {
+    return { file, reason: this.message, ...this.details };
   }
 }
 

@@ -9,7 +9,12 @@ type Row = readonly [name: string, format: DocumentFormat, content: string];
 describe('convertDocument', () => {
   it.each<readonly [...Row, string]>([
     ['JSON with comments', 'json', '{ // a\n  "u": "http://x", /* b */\n}', '{\n  "u": "http://x"\n}'],
-    ['a repeated property', 'properties', 'a=1\\\n  2\nb=3\na=4\n', '# a=1\\\n#   2\nb=3\na=4\n'],
+    [
+      'a repeated property',
+      'properties',
+      'a=1\\\n  2\nb=3\na=4\n',
+      '# an earlier value of a was removed\n\nb=3\na=4\n',
+    ],
     ['YAML with a trailing separator', 'yaml', '---\na: 1\n--- # end\n', '# ---\na: 1\n# --- # end\n'],
   ])('rewrites %s, with a notice', (_, format, content, rewritten) => {
     expect(convertDocument({ format, content })).toEqual({

@@ -20,16 +20,12 @@ export interface ConvertedDocument extends DocumentText {
   readonly notices: readonly string[];
 }
 
-type IsSecret = (path: string) => boolean;
-type Rewrite = (text: string, isSecret: IsSecret) => string;
+type Rewrite = (text: string) => string;
 
 /** Each rewrite keeps the values that the document's original readers saw. */
 const rewrites: Readonly<Record<DocumentFormat, readonly [Rewrite, string] | undefined>> = {
   json: [withoutComments, 'comments and trailing commas were removed'],
-  properties: [
-    withoutRepeatedKeys,
-    'repeated keys keep their last value; the earlier lines are now comments',
-  ],
+  properties: [withoutRepeatedKeys, 'repeated keys keep their last value; the earlier values were removed'],
   yaml: [withoutEmptyDocuments, 'separators of empty YAML documents are now comments'],
   text: undefined,
 };
@@ -39,14 +35,9 @@ const jsonStart = /^\s*(?:\{\s*["}]|\[\s*[{"\]])/;
 
 /**
  * @param wasReleased true for an export. It keeps the values that its readers saw.
- * @param isSecret selects the paths whose values must not end up in a comment, which is never encrypted.
  * @throws DocumentRejection
  */
-export function convertDocument(
-  given: DocumentText,
-  wasReleased = false,
-  isSecret: IsSecret = () => false,
-): ConvertedDocument {
+export function convertDocument(given: DocumentText, wasReleased = false): ConvertedDocument {
   const { format } = given;
   checkSize(given.content);
   if (!wasReleased) checkNoNul(given.content);
@@ -58,7 +49,7 @@ export function convertDocument(
   const [rewrite, notice] = rewrites[format] ?? [];
   if (first === undefined || rewrite === undefined || notice === undefined)
     return { format, content, notices: [] };
-  const rewritten = rewrite(content, isSecret);
+  const rewritten = rewrite(content);
   checkSize(rewritten);
   const problem = rewritten === content ? first : problemOf(format, rewritten);
   const notices = rewritten === content ? [] : [notice];
@@ -67,6 +58,12 @@ export function convertDocument(
   throw new DocumentRejection(
     `${problem}; correct or split the file, or add .txt to its name to import it as text without keys`,
   );
+}
+
+/** Renders only the values of a document, because comments are never encrypted. */
+export function withValuesOnly(document: ConvertedDocument): ConvertedDocument {
+  const { values, tree } = parseStored(document.format, document.content);
+  return { ...document, content: renderDocument(document.format, values, tree) };
 }
 
 export function isReadAsKeys(document: DocumentText): boolean {
@@ -126,7 +123,8 @@ function withoutComments(text: string): string {
     .join('\n');
 }
 
-function withoutRepeatedKeys(text: string, isSecret: IsSecret): string {
+/** An earlier value may be a secret, and comments are never encrypted. Line numbers are kept. */
+function withoutRepeatedKeys(text: string): string {
   let lines: ReturnType<typeof propertyLines>;
   try {
     lines = propertyLines(text);
@@ -136,9 +134,9 @@ function withoutRepeatedKeys(text: string, isSecret: IsSecret): string {
   }
   const last = new Map(lines.map((line) => [line.path, line]));
   let [result, from] = ['', 0];
-  for (const { path, start, end } of lines.filter((line) => last.get(line.path) !== line)) {
-    const line = isSecret(path) ? 'an earlier value of a secret was removed' : text.slice(start, end);
-    result += `${text.slice(from, start)}# ${line.replace(/\r\n|[\r\n]/g, '$&# ')}`;
+  for (const { key, start, end } of lines.filter((line) => last.get(line.path) !== line)) {
+    const lineEndings = text.slice(start, end).replace(/[^\r\n]/g, '');
+    result += `${text.slice(from, start)}# an earlier value of ${key} was removed${lineEndings}`;
     from = end;
   }
   return result + text.slice(from);

@@ -2,9 +2,6 @@ import { type DocumentText, differenceOf, plainPath, refText, valuesOf } from '@
 import { type DraftDocument, type NamespaceState } from '../namespace.js';
 import { DocumentRejection } from './archived-document.js';
 
-/** The import would discard another author's unreleased work. */
-export class DraftConflict extends DocumentRejection {}
-
 /** True for a blank document, and for one that has only comments or an empty map. */
 export function isEmptyDocument(document: DocumentText): boolean {
   return document.format === 'text' ? document.content.trim() === '' : valuesOf(document)?.size === 0;
@@ -31,7 +28,7 @@ export function checkNotEmptied(
   );
 }
 
-/** Rejects a file that would replace another author's draft. @throws DraftConflict */
+/** Rejects a file that would replace another author's draft. @throws DocumentRejection */
 export function checkOtherAuthors(
   saved: DocumentText,
   state: NamespaceState | undefined,
@@ -40,10 +37,10 @@ export function checkOtherAuthors(
   if (!state?.draft) return;
   const others = [...authorsOf(state.draft, saved)].filter((name) => name !== author);
   if (others.length === 0) return;
-  throw new DraftConflict(
+  throw new DocumentRejection(
     `the draft of ${refText(state)} has unreleased changes by ${others.join(', ')}; ` +
       'release or discard that draft, or replace it (--overwrite)',
-    ['overwrite'],
+    { code: 'conflict', choices: ['overwrite'] },
   );
 }
 

@@ -9,7 +9,6 @@ import {
   type ExpandedValues,
   expandReferences,
   isSealed,
-  likelySecrets,
   literalValuesHeader,
   parseEnvFile,
   pathSegment,
@@ -63,7 +62,6 @@ export function readEnvDocument(
       variables: parsed.values,
       ...(parsed.references && { references: parsed.references }),
       encrypt: chosen.filter((name) => !isSealed(parsed.values.get(name)!)),
-      cleartextSecrets: likelySecrets(parsed.values, chosen),
       notices: valueNotices(parsed, chosen),
     };
   });
@@ -118,7 +116,7 @@ function checkNoReferences({ values }: EnvFile): void {
   if (names.length === 0) return;
   throw new DocumentRejection(
     `it has references to its own variables in ${names.join(', ')}; expand them (--expand, or --expand-all to include $NAME), or keep them as text (--no-expand)`,
-    ['expand', 'no-expand'],
+    { choices: ['expand', 'no-expand'] },
   );
 }
 

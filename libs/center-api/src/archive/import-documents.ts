@@ -1,28 +1,25 @@
 import { type Env } from '../catalogue.js';
-import { plainPath } from '@conclave/config-model';
 import { type CenterClient } from '../center-client.js';
 import { CenterError } from '../failure.js';
-import { type ArchivedDocument } from './archived-document.js';
+import { type ArchivedDocument, type RejectedDocument } from './archived-document.js';
 import { ExistingNames } from './existing-names.js';
 import {
   type ImportedDocument,
   type ImportPlan,
   planImport,
   type PlannedDocument,
-  type RejectedDocument,
   rejectionOf,
 } from './import-plan.js';
 import { pathsNotice } from './planned-secrets.js';
+import { type SecretOptions } from './secret-choices.js';
 
-export interface ImportOptions {
+export interface ImportOptions extends SecretOptions {
   /** The environment of documents that do not name one. */
   readonly env: string;
   /** Reports the outcome without writing anything. */
   readonly dryRun?: boolean;
   /** Creates missing environments, apps and namespaces. */
   readonly create?: boolean;
-  /** Stores plain values as they are. By default, one that replaces a secret, or is new and looks like one, is encrypted. */
-  readonly cleartext?: boolean;
   /** Replaces drafts that have changes by other authors. */
   readonly overwrite?: boolean;
   /** Called after each document with the number of finished ones. */
@@ -139,7 +136,7 @@ function createNames(
 
 /** Returns the document with what only the saved draft shows. */
 async function saveDraft(center: CenterClient, document: PlannedDocument): Promise<PlannedDocument> {
-  const { content, format, extends: bases, seen, basedOn, cleartext, encrypt, unchanged } = document;
+  const { content, format, extends: bases, seen, basedOn, secretChoices, unchanged } = document;
   const extended = bases === undefined ? {} : { extends: bases };
   const draft = await center.saveDraft(document, {
     content,
@@ -147,18 +144,15 @@ async function saveDraft(center: CenterClient, document: PlannedDocument): Promi
     ...extended,
     seen,
     basedOn,
-    ...(cleartext && { cleartext }),
-    encrypt,
+    ...secretChoices,
     ...(document.hasHiddenBases && { keepSecrets: 'import' }),
   });
-  const encrypted = new Set(draft.encrypted?.map(plainPath));
   const { keptSecrets: kept = [] } = draft;
   const keptNotices = pathsNotice('keeps inherited secrets that the file leaves empty', kept);
   return {
     ...document,
     ...(kept.length > 0 && { keptSecrets: [...(document.keptSecrets ?? []), ...kept] }),
     notices: [...document.notices, ...keptNotices],
-    cleartextSecrets: (document.cleartextSecrets ?? []).filter((path) => !encrypted.has(path)),
     ...(draft.content === unchanged?.content && {
       outcome: 'same',
       notices: [...unchanged.notices, ...keptNotices],

@@ -15,27 +15,26 @@ import {
 import { allows, type Grant } from '../access.js';
 import { type NamespaceSummary } from '../catalogue.js';
 import { type CenterClient } from '../center-client.js';
-import { CenterError, type FailureCode, type FailureReason } from '../failure.js';
+import { CenterError, type FailureCode } from '../failure.js';
 import { InheritedSecrets } from '../inherited-secrets.js';
 import { type NamespaceName, type NamespaceState } from '../namespace.js';
-import { type ArchivedDocument, DocumentRejection, type ListedFile } from './archived-document.js';
-import { type ConvertedDocument, convertDocument } from './convert-document.js';
-import { checkNotEmptied, checkOtherAuthors, DraftConflict } from './draft-guards.js';
+import { type ArchivedDocument, DocumentRejection, type RejectedDocument } from './archived-document.js';
+import { type ConvertedDocument, convertDocument, withValuesOnly } from './convert-document.js';
+import { checkNotEmptied, checkOtherAuthors } from './draft-guards.js';
 import { inFormat } from './env-document.js';
 import { ExistingNames } from './existing-names.js';
-import { secretCheck, withIncludedSecrets } from './included-secrets.js';
+import { withIncludedSecrets } from './included-secrets.js';
 import { checkUnreadableSecrets } from './omitted-secrets.js';
 import { checkRole } from './permissions.js';
 import { keptSecretsNotice, pathsNotice, withSecrets } from './planned-secrets.js';
+import { chooseSecrets, type ChosenSecrets, type SecretOptions } from './secret-choices.js';
 import { type Comparison, StoredComparison } from './stored-comparison.js';
 
-export interface PlanOptions {
+export interface PlanOptions extends SecretOptions {
   /** The environment of documents that do not name one. */
   readonly env: string;
   /** Allows missing environments, apps and namespaces to be created. */
   readonly create?: boolean | undefined;
-  /** Stores plain values as they are. By default, one that replaces a secret, or is new and looks like one, is encrypted. */
-  readonly cleartext?: boolean | undefined;
   /** Replaces drafts that have changes by other authors. */
   readonly overwrite?: boolean | undefined;
   /** Also compares each document with its current release. */
@@ -69,20 +68,13 @@ export interface PlannedDocument extends Omit<ArchivedDocument, 'env'>, Imported
   readonly newBases?: readonly string[];
   /** Present when the draft extends a namespace that the user cannot view. The config center keeps its secrets. */
   readonly hasHiddenBases?: true;
-  /** Present when plain values replace secrets without being encrypted. */
-  readonly cleartext?: true;
+  /** Absent when the document is unchanged, or the plan is read-only. */
+  readonly secretChoices?: ChosenSecrets['choices'];
   /**
    * Present when only the config center may know whether the secrets change. It keeps the ciphertext of an unchanged
    * secret, so the document was unchanged if the saved draft has this content.
    */
   readonly unchanged?: { readonly content: string; readonly notices: readonly string[] };
-}
-
-export interface RejectedDocument extends ListedFile {
-  /** Absent when the file itself is the cause. */
-  readonly code?: FailureCode;
-  /** The `reason` of the error that has this code. */
-  readonly failureReason?: FailureReason;
 }
 
 export interface ImportPlan {
@@ -100,8 +92,7 @@ interface Planning {
   readonly overwrite: boolean;
   /** The name under which the config center records the caller's changes. */
   readonly author: string | undefined;
-  readonly cleartext: boolean;
-  readonly canEncrypt: () => Promise<boolean>;
+  readonly secrets: SecretOptions;
   readonly compareReleases: boolean;
   readonly isReadOnly: boolean;
 }
@@ -134,7 +125,6 @@ export async function planImport(
   options: PlanOptions,
 ): Promise<ImportPlan> {
   const [names, { grants, user }] = await Promise.all([ExistingNames.read(center), center.session()]);
-  let info: ReturnType<CenterClient['info']> | undefined;
   const planning = {
     center,
     names,
@@ -142,8 +132,7 @@ export async function planImport(
     create: options.create ?? false,
     overwrite: options.overwrite ?? false,
     author: user ?? center.authorName,
-    cleartext: options.cleartext ?? false,
-    canEncrypt: async () => (await (info ??= center.info())).canEncrypt,
+    secrets: options,
     compareReleases: options.compareReleases ?? false,
     isReadOnly: options.isReadOnly ?? false,
   };
@@ -181,8 +170,7 @@ export async function planImport(
 
 /** Rethrows an error that does not concern a single document. */
 export function rejectionOf(file: string, error: unknown): RejectedDocument {
-  if (error instanceof DocumentRejection)
-    return { ...error.listed(file), ...(error instanceof DraftConflict && { code: 'conflict' }) };
+  if (error instanceof DocumentRejection) return error.listed(file);
   if (!(error instanceof CenterError) || !documentFailures.includes(error.code)) throw error;
   return {
     file,
@@ -215,10 +203,10 @@ async function planDocument(planning: Planning, given: Located): Promise<Planned
   const state = (await names.has(given)) ? await center.namespace({ env, app, namespace }) : undefined;
   const bases = (state?.draft ?? state?.current)?.extends ?? [];
   const formatted = inFormat(withKeptBases(given, bases), state?.format ?? summary?.format);
-  const stored = new StoredComparison(center, grants, state, planning.cleartext);
+  const stored = new StoredComparison(center, grants, state);
   const { inherited: values, hasHiddenBases } = await stored.inheritance('draft');
   const inherited = new InheritedSecrets(values, formatted.extends);
-  const document = withIncludedSecrets(formatted, state, inherited, planning.cleartext);
+  const document = withIncludedSecrets(formatted, state, inherited);
   const draft = await planDraft(planning, document, { summary, state, stored, inherited, hasHiddenBases });
   const planned = hasHiddenBases ? { ...draft, hasHiddenBases } : draft;
   if (!planning.compareReleases) return planned;
@@ -242,9 +230,9 @@ async function planDraft(planning: Planning, document: Located, target: Target):
   // A release that an earlier version accepted is left as it is.
   if (state?.draft === null && document.variables === undefined && matches(document))
     return { ...document, ...seen, notices, outcome: 'same' };
-  const file = converted(document, secretCheck(state, target.inherited));
+  const file = converted(document);
   if (file.format === 'text' && !matches(file)) checkText(document, state);
-  const { notices: secretNotices, encrypts, ...text } = await withSecrets(file, document, target, planning);
+  const { notices: secretNotices, encrypts, ...text } = withSecrets(file, document, target);
   const { format, content } = text;
   const variables = await compareVariables(document, target);
   const keptNotices = [...notices, ...pathsNotice(keptSecretsNotice, text.keptSecrets ?? [])];
@@ -261,18 +249,35 @@ async function planDraft(planning: Planning, document: Located, target: Target):
   if (state === undefined && !planning.isReadOnly) await checkCreation(planning, document, summary);
   const saved = { ...document, ...text, ...(format === 'text' ? { extends: [] } : {}) };
   const newBases = (document.extends ?? []).filter((base) => state?.current?.extends.includes(base) !== true);
-  notices.push(...secretNotices, ...file.notices, ...changeNotices(format, state));
+  const secrets = planning.isReadOnly
+    ? undefined
+    : await chooseSecrets(planning.center, saved, planning.secrets);
+  notices.push(
+    ...secretNotices,
+    ...(secrets?.notices ?? []),
+    ...file.notices,
+    ...changeNotices(format, state),
+  );
   notices.push(...baseNotices(saved, there?.extends ?? []), ...variableNotices(saved, there, variables));
   notices.push(...nullNotices(saved));
-  const unchanged = (encrypts || target.hasHiddenBases) &&
+  const unchanged = (encrypts || secrets?.replacesSecret === true || target.hasHiddenBases) &&
     there !== undefined &&
     hasSettings(format) && { unchanged: { content: there.content, notices: keptNotices } };
   const outcome = there === undefined ? 'new' : 'changed';
-  return withShortDescriptions({ ...saved, ...seen, ...unchanged, notices, newBases, outcome });
+  return withShortDescriptions({
+    ...saved,
+    ...seen,
+    ...unchanged,
+    ...(secrets && { secretChoices: secrets.choices }),
+    notices,
+    newBases,
+    outcome,
+  });
 }
 
-function converted(document: Located, isSecret?: (path: string) => boolean): ConvertedDocument {
-  return convertDocument(document, document.exported !== undefined, isSecret);
+function converted(document: Located): ConvertedDocument {
+  const file = convertDocument(document, document.exported !== undefined);
+  return document.isConfidential === true ? withValuesOnly(file) : file;
 }
 
 /** The text of a `.env` file is not stored, so only its values can show that it is unchanged. */

@@ -1,5 +1,4 @@
 import { isSealed, plainPath, valuesOf, variablesIncluding } from '@conclave/config-model';
-import { secretPathsOf } from '../declared.js';
 import { type InheritedSecrets } from '../inherited-secrets.js';
 import { type NamespaceState } from '../namespace.js';
 import { type ArchivedDocument, DocumentRejection } from './archived-document.js';
@@ -19,14 +18,12 @@ export function includersOf(
 /**
  * Also encrypts the variables that include a chosen or stored secret, even if they are stored in cleartext today.
  *
- * @param cleartext true when plain values replace the stored secrets without being encrypted.
  * @throws DocumentRejection for a reference to a stored secret that the file leaves empty.
  */
 export function withIncludedSecrets<Document extends ArchivedDocument>(
   document: Document,
   state: NamespaceState | undefined,
   inherited: InheritedSecrets,
-  cleartext: boolean,
 ): Document {
   const { references, variables, encrypt = [] } = document;
   if (references === undefined || references.size === 0) return document;
@@ -38,19 +35,8 @@ export function withIncludedSecrets<Document extends ArchivedDocument>(
       `${user} refers to the secret ${name}, which the file leaves empty; put its value in the file, or omit ${user}`,
     );
   }
-  const included = includersOf(document, [...encrypt, ...(cleartext ? [] : stored)]);
+  const included = includersOf(document, [...encrypt, ...stored]);
   return { ...document, encrypt: [...encrypt, ...included] };
-}
-
-/** Returns a check of whether a path has a stored or inherited secret, or a class marks it as one. */
-export function secretCheck(
-  state: NamespaceState | undefined,
-  inherited: InheritedSecrets,
-): (path: string) => boolean {
-  if (state === undefined) return () => false;
-  const stored = new Set(storedSecrets(state, inherited));
-  const declared = secretPathsOf(state);
-  return (path) => stored.has(plainPath(path)) || declared.overlaps(path);
 }
 
 /** The config center also encrypts a value that overrides an inherited secret. */

@@ -19,6 +19,7 @@ export {
   type Layout,
   layouts,
   type ListedFile,
+  type RejectedDocument,
 } from './archived-document.js';
 export {
   type ConfigExport,
@@ -37,13 +38,7 @@ export {
   rejectionError,
   writeImport,
 } from './import-documents.js';
-export {
-  type ImportedDocument,
-  type ImportPlan,
-  planImport,
-  type PlannedDocument,
-  type RejectedDocument,
-} from './import-plan.js';
+export { type ImportedDocument, type ImportPlan, planImport, type PlannedDocument } from './import-plan.js';
 export { checkFileCount, type SourceFile } from './source-files.js';
 export { isEnvName } from './source-layout.js';
 export { type Comparison } from './stored-comparison.js';

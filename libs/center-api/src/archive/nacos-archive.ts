@@ -32,7 +32,11 @@ export function readNacosDocuments(
       // Text is the default type in Nacos, and its clients choose their parser by the extension.
       const declared = formatNamed(type ?? 'text');
       const format = declared === 'text' ? (formatOfFile(namespace) ?? 'text') : declared;
-      const details = description === undefined ? {} : { description };
+      const details = {
+        ...(description === undefined ? {} : { description }),
+        // Nacos stores such a document encrypted, and decrypts it for an export.
+        ...(namespace.startsWith('cipher-') && { isConfidential: true }),
+      };
       reading.read(file, (content) => ({ file, app, namespace, format, content, ...details }));
     }
   }

@@ -16,7 +16,7 @@ export function checkNamedEnvironment(file: string, env: string, existing: reado
   if (!existing.includes(named) && env.toLowerCase().includes(named.toLowerCase().slice(0, 3))) return;
   throw new DocumentRejection(
     `its name suggests the environment ${named}, but the default is ${env}; choose the environment (--env)`,
-    ['env'],
+    { choices: ['env'] },
   );
 }
 

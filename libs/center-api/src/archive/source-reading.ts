@@ -2,6 +2,7 @@ import {
   type ArchivedDocument,
   DocumentRejection,
   type ListedFile,
+  type RejectedDocument,
   withNotice,
 } from './archived-document.js';
 import { type EncodingOptions, fileText } from './file-text.js';
@@ -11,7 +12,7 @@ import { type FileContents } from './source-files.js';
 export class SourceReading {
   readonly documents: ArchivedDocument[] = [];
   readonly skipped: ListedFile[] = [];
-  readonly rejected: ListedFile[] = [];
+  readonly rejected: RejectedDocument[] = [];
 
   constructor(
     private readonly contents: FileContents,

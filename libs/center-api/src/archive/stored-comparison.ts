@@ -42,12 +42,10 @@ export class StoredComparison {
   private readonly cleartexts = new Map<string, string | undefined>();
   private readonly inheritances = new Map<Side, Promise<Inheritance>>();
 
-  /** @param storesCleartext true when plain values replace secrets without being encrypted. */
   constructor(
     private readonly center: CenterClient,
     private readonly grants: readonly Grant[],
     private readonly state: NamespaceState | undefined,
-    private readonly storesCleartext: boolean,
   ) {}
 
   inheritance(wanted: Side): Promise<Inheritance> {
@@ -73,13 +71,12 @@ export class StoredComparison {
     const paths: string[] = [];
     const uncompared: string[] = [];
     for (const change of changes) {
-      const isEncrypted = chosen.has(plainPath(change.path)) || !this.storesCleartext;
       const base = secrets.all.find(({ path }) => `${change.path}.`.startsWith(`${path}.`))?.origin;
       const owner = { env: state.env, app: (base ?? state).app, namespace: (base ?? state).namespace };
       const mayBeHidden = hasHiddenBases && change.before === undefined && isBlank(change.after);
       const isSame = mayBeHidden
         ? undefined
-        : isEncrypted && (await this.isSameSecret(owner, base === undefined ? side : 'current', change));
+        : await this.isSameSecret(owner, base === undefined ? side : 'current', change);
       if (isSame !== true) (isSame === false ? paths : uncompared).push(plainPath(change.path));
     }
     return {

@@ -152,8 +152,9 @@ export function editingStories(ui: ProductionConsole): void {
       await billing.team.admin.secrets.set({ ...billing.name, namespace: 'sender' }, [
         { path: 'password', value: 'kept' },
       ]);
-      await choose('apollo.zip', zipSync({ 'post/sender.yaml': strToU8('from: a@example.com') }));
+      await choose('apollo.zip', zipSync({ 'post/sender.yaml': strToU8('from: a@example.com\ntoken: abc') }));
       await ui.button('Replace drafts by other authors').click();
+      await ui.button('Encrypt the secrets').click();
       await ui.text('keeps the secrets that the file omits: password').waitFor();
       await draftOneDocument();
       expect(await drafted('post/sender')).toMatch(/a@example\.com/);
@@ -163,7 +164,7 @@ export function editingStories(ui: ProductionConsole): void {
       await ui.page.keyboard.press('Enter');
       await ui.button('Keep references as text').click();
       await ui.text('encrypts: SMTP_PASSWORD').waitFor();
-      await ui.text('look like secrets: API_TOKEN').waitFor();
+      await ui.text('encrypts new secrets: API_TOKEN').waitFor();
       await ui.role('checkbox', 'Also expand $NAME').check();
       await ui.text('do not follow later changes: RELAY').waitFor();
       await draftOneDocument();

@@ -106,7 +106,7 @@ function warningLine(name: NamespaceName, { path, kind, suggestion, expected }: 
   return visible(`warning: ${refText(name)}: ${problems[kind] ?? problems['unknown-key']}`);
 }
 
-export function cleartextLine(name: NamespaceName, path: string): string {
+function cleartextLine(name: NamespaceName, path: string): string {
   return visible(
     `warning: ${refText(name)}: the secret '${path}' is stored in cleartext; change the credential, and set the new one with \`conclave config set --secret\``,
   );

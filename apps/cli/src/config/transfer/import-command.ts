@@ -19,7 +19,7 @@ import { reportFailure } from '../../failure-report.js';
 import { tableLines } from '../../table.js';
 import { counted } from '../base/changes.js';
 import { exitCodeOf } from '../base/failures.js';
-import { cleartextLine } from '../reading/declared-command.js';
+import { checkSecretFlags } from '../editing/secret-choice.js';
 import { driftCounts, driftNotices, exitCodeOfDrift, releaseStates } from './import-drift.js';
 import { openSource } from './import-source.js';
 import { warnOfRequests } from '../base/open-requests.js';
@@ -36,7 +36,8 @@ interface ImportFlags {
   readonly keepGoing?: boolean;
   readonly app?: string;
   readonly namespace?: string;
-  readonly secret?: readonly string[];
+  /** True when the flag has no names. */
+  readonly secret?: readonly string[] | true;
   readonly expand?: boolean;
   readonly expandAll?: boolean;
   readonly layout?: Layout;
@@ -56,14 +57,17 @@ export function importArguments(command: Command): void {
     )
     .option('--create', 'create missing environments, apps and namespaces')
     .option(
+      '--secret [name...]',
+      'encrypt the new values that look like secrets, or these variables of a .env file',
+    )
+    .option(
       '--cleartext',
-      'do not encrypt plain values that replace secrets, or new values that look like secrets',
+      'store new values that look like secrets unencrypted, instead of rejecting their file',
     )
     .option('--overwrite', 'replace drafts that have changes by other authors')
     .option('--keep-going', 'import the valid documents of a folder even if others are rejected')
     .option('--app <app>', 'app of a single file, or of the files at the top of a folder')
     .option('--namespace <name>', 'namespace of a .env file (default: env, or billing for billing.env)')
-    .option('--secret <name...>', 'variables of a .env file to encrypt before they are stored')
     .option('--expand', 'replace ${NAME} in a .env file with its value from that file, never from the shell')
     .option('--no-expand', 'keep ${NAME} and $NAME in a .env file as text')
     .option('--expand-all', 'like --expand, and also replace $NAME if the file sets that name')
@@ -111,8 +115,7 @@ export async function importFiles(
 
 function report(session: ConfigSession, result: ImportPlan, dryRun: boolean): void {
   const { terminal } = session;
-  for (const line of result.documents.flatMap((document) => noticeLines(document, dryRun)))
-    terminal.tell(line);
+  for (const line of result.documents.flatMap(noticeLines)) terminal.tell(line);
   for (const { file, reason } of result.rejected) terminal.tell(`rejected ${file}: ${reason}`);
   const drafted = result.documents.filter(({ outcome }) => outcome !== 'same');
   const listed = result.documents.filter(
@@ -125,20 +128,10 @@ function report(session: ConfigSession, result: ImportPlan, dryRun: boolean): vo
     terminal.tell(`some drafts are in other environments; select each with --env: ${[...others].join(', ')}`);
 }
 
-function noticeLines(document: PlannedDocument, dryRun: boolean): readonly string[] {
-  const { file, notices, cleartextSecrets = [], outcome, variables } = document;
-  const remedy = (path: string): string =>
-    variables === undefined
-      ? 'remove it, and set it with `conclave config set --secret`'
-      : `add --secret ${path}`;
-  return [
-    ...[...notices, ...driftNotices(document)].map((notice) => `note: ${file}: ${notice}`),
-    ...cleartextSecrets.map((path) =>
-      dryRun && outcome !== 'same'
-        ? `warning: ${refText(document)}: the secret '${path}' would be stored in cleartext; ${remedy(path)}`
-        : cleartextLine(document, path),
-    ),
-  ];
+function noticeLines(document: PlannedDocument): readonly string[] {
+  return [...document.notices, ...driftNotices(document)].map(
+    (notice) => `note: ${document.file}: ${notice}`,
+  );
 }
 
 async function readAndPlan(
@@ -147,7 +140,7 @@ async function readAndPlan(
   flags: ImportFlags,
 ): Promise<{ readonly plan: ImportPlan; readonly isArchive: boolean }> {
   checkFlags(flags);
-  const { app, namespace, layout, encoding, forceEncoding, create, cleartext } = flags;
+  const { app, namespace, layout, encoding, forceEncoding, create, secret, cleartext } = flags;
   const [storedEnvs, apps] = await Promise.all([center.envs(), center.apps()]);
   const envs = [env, ...storedEnvs.map(({ name }) => name)];
   const local = await openSource(
@@ -163,7 +156,7 @@ async function readAndPlan(
     isDefaultEnv,
     app,
     namespace,
-    secrets: flags.secret?.flatMap((names) => names.split(',')),
+    secrets: secret === true ? [] : secret?.flatMap((names) => names.split(',')),
     expand: flags.expand,
     expandAll: flags.expandAll,
     layout,
@@ -180,6 +173,7 @@ async function readAndPlan(
     env,
     create,
     cleartext,
+    encryptLikely: secret === true,
     overwrite: flags.overwrite,
     compareReleases: flags.dryRun,
     isReadOnly: flags.failOnDrift,
@@ -188,7 +182,9 @@ async function readAndPlan(
   return { plan: { documents, rejected: [...local.rejected, ...read.rejected, ...rejected] }, isArchive };
 }
 
-function checkFlags({ app, namespace, encoding, forceEncoding, expand, expandAll }: ImportFlags): void {
+function checkFlags(flags: ImportFlags): void {
+  const { app, namespace, encoding, forceEncoding, expand, expandAll, secret, cleartext = false } = flags;
+  if (secret === true) checkSecretFlags({ secret, cleartext });
   if (expand === false && expandAll === true)
     throw new UsageError('--no-expand cannot be combined with --expand-all; remove one of them');
   for (const [flag, name] of Object.entries({ app, namespace })) {
