@@ -298,6 +298,8 @@ describe('the plan', () => {
 
   it.each([
     [{ content: '[1]' }, /add \.txt/],
+    [{ format: 'yaml', content: 'db:\n\u00a0\u00a0host: a' }, /'host' has the invisible character U\+00A0/],
+    [{ format: 'properties', content: 'a=1\n\ufeffb=2' }, /'b' has the invisible character U\+FEFF/],
     [{ format: 'text' }, /reset its readers/],
     [{ namespace: 'x'.repeat(256) }, /255 bytes/],
     [{ extends: ['plan/missing'] }, /does not exist/],

@@ -30,6 +30,9 @@ const rewrites: Readonly<Record<DocumentFormat, readonly [Rewrite, string] | und
   text: undefined,
 };
 
+/** A no-break space, a zero-width space or a byte order mark. */
+const invisibleSpace = /[\u00A0\u200B\uFEFF]/;
+
 /** The properties parser would read each line of a JSON document as a key. */
 const jsonStart = /^\s*(?:\{\s*["}]|\[\s*[{"\]])/;
 
@@ -72,6 +75,25 @@ export function isReadAsKeys(document: DocumentText): boolean {
   } catch (error) {
     if (error instanceof DocumentRejection) return false;
     throw error;
+  }
+}
+
+/**
+ * Text that was copied from a web page, or joined from several files, can have keys that look right but differ from
+ * those that the application reads.
+ *
+ * @throws DocumentRejection
+ */
+export function checkVisibleKeys({ format, content }: DocumentText): void {
+  for (const path of parseStored(format, content).values.keys()) {
+    const [character] = invisibleSpace.exec(path) ?? [];
+    if (character === undefined) continue;
+    // In properties, the rest of the key may be a value that the space was meant to separate.
+    const name = path.split(invisibleSpace).find((part) => part !== '') ?? '';
+    const code = character.charCodeAt(0).toString(16).toUpperCase().padStart(4, '0');
+    throw new DocumentRejection(
+      `the key '${name}' has the invisible character U+${code}; remove it, or replace it with an ordinary space`,
+    );
   }
 }
 

@@ -19,7 +19,12 @@ import { CenterError, type FailureCode } from '../failure.js';
 import { InheritedSecrets } from '../inherited-secrets.js';
 import { type NamespaceName, type NamespaceState } from '../namespace.js';
 import { type ArchivedDocument, DocumentRejection, type RejectedDocument } from './archived-document.js';
-import { type ConvertedDocument, convertDocument, withValuesOnly } from './convert-document.js';
+import {
+  checkVisibleKeys,
+  type ConvertedDocument,
+  convertDocument,
+  withValuesOnly,
+} from './convert-document.js';
 import { checkNotEmptied, checkOtherAuthors } from './draft-guards.js';
 import { inFormat } from './env-document.js';
 import { ExistingNames } from './existing-names.js';
@@ -277,6 +282,7 @@ async function planDraft(planning: Planning, document: Located, target: Target):
 
 function converted(document: Located): ConvertedDocument {
   const file = convertDocument(document, document.exported !== undefined);
+  if (document.exported === undefined) checkVisibleKeys(file);
   return document.isConfidential === true ? withValuesOnly(file) : file;
 }
 

@@ -67,7 +67,9 @@ export function centerCommands(
 function checkListOptions(command: Command): void {
   const flags = new Set(command.options.flatMap(({ long, short }) => [long ?? [], short ?? []].flat()));
   for (const option of command.options.filter(({ variadic }) => variadic)) {
-    const values = (command.getOptionValue(option.attributeName()) ?? []) as readonly string[];
+    const given = command.getOptionValue(option.attributeName()) as readonly string[] | true | undefined;
+    // An option whose values are optional is true without them.
+    const values = given === true ? [] : (given ?? []);
     const consumed = values.map((value) => value.split('=')[0]!).find((word) => flags.has(word));
     if (consumed !== undefined)
       throw new UsageError(
