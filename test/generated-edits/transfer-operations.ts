@@ -62,7 +62,12 @@ export async function promote(session: EditingSession): Promise<void> {
   const outline = changedOutline(changedOutline(session.outline, draw), draw);
   const content = textOf({ ...outline, parts: { ...outline.parts, servers: 'token: dev-token\n' } });
   const { revision: seen } = await world.read(dev);
-  await world.center.drafts.save(root, dev, { content, format: outline.format, seen });
+  await world.center.drafts.save(root, dev, {
+    content,
+    format: outline.format,
+    seen,
+    cleartextPaths: ['token'],
+  });
   await world.center.releases.release(root, { env: 'dev', documents: [dev], skipUnchanged: true });
   const source = new Map(leavesOf((await world.read(dev)).current.tree));
   const target = new Map(leavesOf(current.tree));

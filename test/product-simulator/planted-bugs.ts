@@ -175,7 +175,8 @@ export const plantedBugs: readonly PlantedBug[] = [
     center: ({ app, drafts }) =>
       wrap(app.get(SecretService), 'set', async (set, principal, id, body) => {
         const [{ path, value }] = body.secrets;
-        if (value !== undefined) await drafts.edit(principal, id, { set: { [path]: value } });
+        if (value !== undefined)
+          await drafts.edit(principal, id, { set: { [path]: value }, cleartext: true });
         return set(principal, id, body);
       }),
   },

@@ -1,4 +1,5 @@
 import { CenterError } from '@conclave/center-api';
+import { DraftSecrets } from '../../apps/center/src/editing/draft/draft-secrets.js';
 import { PreflightCheck } from '../../apps/center/src/pipeline/preflight/preflight-check.js';
 import { ApprovalGate } from '../../apps/center/src/pipeline/protection/approval-gate.js';
 import { ReleasePolicies } from '../../apps/center/src/release/direct/release-policies.js';
@@ -34,6 +35,16 @@ export const defaultBugs: readonly PlantedBug[] = [
     center: ({ app }, { model }) =>
       wrap(app.get(PreflightCheck), 'check', (check, candidate) =>
         model.isEnforced(candidate.proposal.env) ? check(candidate) : Promise.resolve(),
+      ),
+  },
+  {
+    name: 'new-secret-is-not-recognized',
+    signature: 'secrets/cleartext-in-store',
+    seed: 1,
+    operations: script(inDev, ['set-token-without-choice']),
+    center: ({ app }) =>
+      wrap(app.get(DraftSecrets), 'protect', (protect, change) =>
+        protect({ ...change, cleartextPaths: ['apiToken'] }),
       ),
   },
   {

@@ -65,9 +65,13 @@ export class SecretSearch {
   };
 
   /** Runs `conclave config` in this process. */
-  async config(words: string, author = 'Ann'): Promise<{ code: unknown; text: string }> {
-    const environment = { CONCLAVE_CENTER_URL: this.fixture.url, CONCLAVE_AUTHOR: author };
-    const run = new CliRun(['config', ...words.split(' ')], { environment });
+  async config(
+    words: string,
+    author = 'Ann',
+    variables: NodeJS.ProcessEnv = {},
+  ): Promise<{ code: unknown; text: string }> {
+    const environment = { CONCLAVE_CENTER_URL: this.fixture.url, CONCLAVE_AUTHOR: author, ...variables };
+    const run = new CliRun(['config', ...words.split(' ')], { environment, fetch: this.fetch });
     return { code: await run.exitCode, text: this.record('commands', run.printed()).text };
   }
 

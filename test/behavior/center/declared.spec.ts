@@ -23,6 +23,7 @@ beforeAll(async () => {
       { env, app: 'shop', namespace: 'billing' },
       'retry.max=3',
       `db.password=hunter-${env}`,
+      '--cleartext',
     );
   const client = fixture.client({ config: { app: 'shop', cache: false, environment: {} } });
   await client.config.ref(Billing);

@@ -25,7 +25,7 @@ async function publish(
   const id = idOf(ref, env);
   if (!(await fixture.api.namespaces('dev')).some(({ app, namespace }) => `${app}/${namespace}` === ref))
     await fixture.api.createNamespace(id.app, { name: id.namespace, isPublic: id.app === 'platform' });
-  await fixture.api.saveDraft(id, { content, seen: '0', ...settings });
+  await fixture.api.saveDraft(id, { content, seen: '0', cleartextPaths: ['TOKEN'], ...settings });
   await fixture.api.release({ env, documents: [{ app: id.app, namespace: id.namespace }] });
 }
 

@@ -19,7 +19,7 @@ beforeAll(async () => {
     ['shop', 'main', '# own\nport: 2\n', ['pay/Logs', 'pay/db']],
   ] as const) {
     await api.createNamespace(app, { name: namespace, isPublic: app === 'pay', isImported: true });
-    await api.saveDraft({ env, app, namespace }, { content, extends: bases, seen: '0' });
+    await api.saveDraft({ env, app, namespace }, { content, extends: bases, seen: '0', cleartext: true });
     await api.release({ env, documents: [{ app, namespace }] });
   }
   await api.changeNamespace('pay', 'db', { isPublic: false });

@@ -35,7 +35,12 @@ it.skipIf(postgresPrograms === undefined)(
     server.addUser('first', 'one');
     server.addUser('second', 'two');
     const fixture = await startFixture();
-    await fixture.publish({ env: 'dev', app: 'shop', namespace: 'env' }, 'DB_USER=first', 'DB_PASSWORD=one');
+    await fixture.publish(
+      { env: 'dev', app: 'shop', namespace: 'env' },
+      'DB_USER=first',
+      'DB_PASSWORD=one',
+      '--cleartext',
+    );
     const { address } = fixture.member;
     const app = new PageProgram(await application(server.port), address, '', {
       NODE_OPTIONS: `--import ${preloadModule('register.js')}`,

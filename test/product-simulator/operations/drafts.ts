@@ -13,8 +13,10 @@ interface Edit {
   readonly value: unknown;
 }
 
+/** The editor chooses cleartext for new passwords, unless `body` has another choice. */
 export function patch(world: World, place: Place, body: object): Promise<unknown> {
-  return world.api.call(userOf(place.name, 'editor'), `PATCH ${ns}/draft`, paramsOf(place), body);
+  const edit = { cleartextPaths: secretPaths, ...body };
+  return world.api.call(userOf(place.name, 'editor'), `PATCH ${ns}/draft`, paramsOf(place), edit);
 }
 
 /** A path into a missing list would create objects instead. */
@@ -129,5 +131,13 @@ export const draftKinds: Kinds = {
       if (seen === undefined) return;
       await world.api.call(userOf(each.name, 'editor'), `DELETE ${ns}/draft`, paramsOf(each), { seen });
     },
+  }),
+};
+
+/** Only scripts use it, because the center rejects it. */
+export const rejectedKinds: Kinds = {
+  'set-token-without-choice': kind({
+    weight: 0,
+    run: (world, each) => patch(world, each, { set: { apiToken: marked('secret', each.name, each.serial) } }),
   }),
 };

@@ -2,7 +2,7 @@ import { type Draw, Fate } from '../../simulator/world/fate.js';
 import { appOf, apps, common, envs, namespaces, ownNamespaces, type Place } from '../world/cast.js';
 import { accessKinds } from './access.js';
 import { administrationKinds } from './administration.js';
-import { draftKinds } from './drafts.js';
+import { draftKinds, rejectedKinds } from './drafts.js';
 import { eventKinds } from './events.js';
 import { incidentKinds } from './incidents.js';
 import { jobKinds } from './jobs.js';
@@ -36,6 +36,7 @@ export const kinds: Kinds = {
   ...verdictKinds,
   ...jobKinds,
   ...rotationKinds,
+  ...rejectedKinds,
 };
 
 /** Before this many operations there is little to restore. */

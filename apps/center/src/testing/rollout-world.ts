@@ -5,6 +5,7 @@ import { fakeConclave } from '@conclave/client/testing';
 import { etcdserverpb as pb } from '@conclave/protocol';
 import { RolloutService } from '../release/rollout/rollout.service.js';
 import { EnvPolicyService } from '../release/verdict/env-policy.service.js';
+import { allowingCleartext } from './allowing-cleartext.js';
 import { openTestCenter, person, type TestCenter } from './test-center.js';
 
 export const ann = person('Ann');
@@ -163,7 +164,8 @@ export class RolloutWorld {
   }
 
   async edit(set: Record<string, string | number>, names: readonly NamespaceName[]): Promise<void> {
-    for (const name of names) await this.any.center.drafts.edit(ann, name, { set });
+    for (const name of names)
+      await allowingCleartext((choices) => this.any.center.drafts.edit(ann, name, { set, ...choices }));
   }
 
   async release(

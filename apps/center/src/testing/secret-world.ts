@@ -8,6 +8,7 @@ import { fakeConclave } from '@conclave/client/testing';
 import { AppKeyService } from '../editing/secret/app-key.service.js';
 import { DataKeyService } from '../editing/secret/data-key.service.js';
 import { SecretService } from '../editing/secret/secret.service.js';
+import { allowingCleartext } from './allowing-cleartext.js';
 import { openTestCenter, person, type TestCenter, type TestCenterOptions } from './test-center.js';
 
 export const root = person('root');
@@ -85,7 +86,9 @@ export class SecretWorld {
 
   async save(id: NamespaceName, content: string, bases?: readonly string[]): Promise<void> {
     const seen = (await this.center.drafts.read(root, id)).draft?.revision ?? '0';
-    await this.center.drafts.save(root, id, { content, seen, extends: bases });
+    await allowingCleartext((choices) =>
+      this.center.drafts.save(root, id, { content, seen, extends: bases, ...choices }),
+    );
   }
 
   async release(id: NamespaceName, allowMissingKeys?: string): Promise<ReleaseOutcome> {

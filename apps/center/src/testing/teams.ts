@@ -1,6 +1,7 @@
 import { type DocumentFormat, type NamespaceId, parseRef } from '@conclave/config-model';
 import { type ReleaseOutcome } from '@conclave/center-api';
 import { type Principal } from '../platform/access/principal.js';
+import { allowingCleartext } from './allowing-cleartext.js';
 import { person, type TestCenter } from './test-center.js';
 
 export const root = person('root');
@@ -31,7 +32,8 @@ export class Teams {
 
   async save(name: string, content: string, settings: Settings = {}): Promise<void> {
     const { draft } = await this.center.drafts.read(root, idOf(name));
-    await this.center.drafts.save(root, idOf(name), { content, seen: draft?.revision ?? '0', ...settings });
+    const save = { content, seen: draft?.revision ?? '0', ...settings };
+    await allowingCleartext((choices) => this.center.drafts.save(root, idOf(name), { ...save, ...choices }));
   }
 
   release(caller: Principal, ...names: readonly string[]): Promise<ReleaseOutcome> {

@@ -348,7 +348,10 @@ export function administrationStories(ui: ProductionConsole): void {
       ] as const) {
         const { app, admin } = team;
         await admin.createNamespace(app, { name: namespace, isPublic: team === bank, isImported: true });
-        await admin.saveDraft({ env: 'dev', app, namespace }, { content, extends: bases, seen: '0' });
+        await admin.saveDraft(
+          { env: 'dev', app, namespace },
+          { content, extends: bases, seen: '0', cleartext: true },
+        );
         await team.release('dev', namespace);
       }
       await bank.admin.changeNamespace('bank', 'db', { isPublic: false });

@@ -84,7 +84,6 @@ export function editingStories(ui: ProductionConsole): void {
       const text = 'export GREETING="a b"\nPORT=25\nPORT=80 # the newest\nSMTP_PASSWORD=hunter2';
       await ui.page.locator('textarea').fill(text);
       await ui.text('Repeated names keep their last value: PORT').waitFor();
-      await ui.text('look like secrets, but are not encrypted: SMTP_PASSWORD').waitFor();
       await ui.role('checkbox', 'SMTP_PASSWORD').check();
       expect(await ui.page.locator('.diff').innerText()).not.toContain('hunter2');
       await ui.button('Add 3 values to draft').click();
@@ -204,7 +203,7 @@ export function editingStories(ui: ProductionConsole): void {
       const { team, name } = billing;
       for (const env of ['dev', 'prod']) {
         const set = { 'retry.max': 3, 'db.password': `hunter-${env}` };
-        await team.editor.editDraft({ ...name, env }, { set });
+        await team.editor.editDraft({ ...name, env }, { set, cleartext: true });
         await team.release(env, 'billing');
       }
       const client = ui.fixture.instance(await ui.fixture.deploy('dev', 'fees'));

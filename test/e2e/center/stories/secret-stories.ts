@@ -6,8 +6,12 @@ export function secretStories(ui: ProductionConsole): void {
   it('adds, encrypts, reveals, releases, purges and promotes secrets', async () => {
     const { page, fixture } = ui;
     const click = (name: string | RegExp): Promise<void> => ui.button(name).click();
-    const { team, name, release } = await addBilling(fixture, 'bank');
-    await release({ 'api.token': 'was-cleartext', 'retry.max': 3 });
+    const { team, name } = await addBilling(fixture, 'bank');
+    await team.editor.editDraft(name, {
+      set: { 'api.token': 'was-cleartext', 'retry.max': 3 },
+      cleartext: true,
+    });
+    await team.release('dev', 'billing');
     const options = { config: { appKey: undefined }, onWarning: () => undefined };
     fixture
       .instance(await fixture.deploy('dev', 'bank'), options)
@@ -81,5 +85,35 @@ export function secretStories(ui: ProductionConsole): void {
 
     await ui.open('/dev');
     await ui.text('Revealed db.password in bank/billing').waitFor();
+  });
+
+  it('asks how to store a new value that looks like a secret, in the table, a paste and the text', async () => {
+    const { page, fixture } = ui;
+    const { team, name } = await addBilling(fixture, 'safe');
+    const content = async () => (await team.viewer.namespace(name)).draft?.content ?? '';
+    async function answer(path: string, button: string): Promise<void> {
+      await ui.text(`look like secrets: ${path}`).waitFor();
+      expect(await content()).not.toContain(path);
+      await ui.button(button).click();
+      await expect.poll(content).toContain(path);
+    }
+    await ui.openAs('safe-editor', '/dev/safe/billing');
+    await ui.button(/Add key/).click();
+    await ui.role('combobox', 'Key').fill('tablePassword');
+    await ui.role('textbox', 'Value').fill('hunter1');
+    await page.keyboard.press('Enter');
+    await answer('tablePassword', 'Encrypt and save');
+
+    await ui.button(/Paste/).click();
+    await page.locator('textarea').fill('PAGE_TOKEN=open');
+    await ui.button('Add 1 value to draft').click();
+    await answer('PAGE_TOKEN', 'Save as cleartext');
+
+    await ui.open('/dev/safe/billing?view=text');
+    await page.locator('.cm-content').fill(`${await content()}textPassword: hunter2\n`);
+    // Leaving the editor would lose the text, so the page stays and asks.
+    await ui.role('link', 'Table').click();
+    await answer('textPassword', 'Encrypt and save');
+    expect(await content()).toMatch(/^tablePassword: .?enc:.*\nPAGE_TOKEN: .?open.?\ntextPassword: .?enc:/);
   });
 }

@@ -230,7 +230,10 @@ describe('cleartext at a secret path', () => {
     await teams.publish('shop/billing', 'retry:\n  max: 6\ndb:\n  password: hunter2\n');
     expect(JSON.stringify(await center.activity.list(root, 'prod'))).toContain('hunter2');
     await start([retries, password]);
-    const saved = await center.drafts.edit(root, billing, { set: { 'db.password': 'hunter3' } });
+    const saved = await center.drafts.edit(root, billing, {
+      set: { 'db.password': 'hunter3' },
+      cleartext: true,
+    });
     const { draft } = await center.drafts.read(root, billing);
     const diffs = [
       saved.changes,

@@ -11,7 +11,10 @@ afterEach(() => world.close());
 
 async function release(name: NamespaceName, password?: string) {
   if (password !== undefined)
-    await world.center.drafts.edit(root, name, { set: { 'db.password': password } });
+    await world.center.drafts.edit(root, name, {
+      set: { 'db.password': password },
+      cleartextPaths: ['db.password'],
+    });
   const releasing = world.center.releases.release(root, { env: 'prod', documents: [name] });
   await Promise.all([releasing, world.conclave.advance('4s')]);
   await world.conclave.advance('2s');

@@ -266,7 +266,7 @@ describe('a protected environment', () => {
 
   it('masks cleartext at a path that the app declares secret', async () => {
     await world.store.kv.put(secretFlagsKey(env, 'shop'), encodeFlags([['billing', 'token']]));
-    await center.drafts.edit(ann, billing, { set: { token: 'hunter2' } });
+    await center.drafts.edit(ann, billing, { set: { token: 'hunter2' }, cleartext: true });
     const review = await approvals.get(bob, await requestOf(release()));
     expect(review.diffs).toMatchObject([{ changes: [{ path: 'token', isSecret: true }] }]);
     expect(JSON.stringify(review)).not.toContain('hunter2');
