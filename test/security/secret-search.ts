@@ -1,6 +1,6 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { CenterClient } from '@conclave/center-api';
@@ -39,6 +39,7 @@ export class SecretSearch {
       QUOTES_FILE: join(this.folder, 'quotes'),
     };
     writeFileSync(join(this.folder, 'quotes'), '');
+    mkdirSync(join(this.folder, 'cache'), { mode: 0o700 });
     const log = this.record('logs', member.output);
     member.onOutput = (chunk) => void (log.text += chunk.toString());
     // A watch also sees the rows that are overwritten or deleted later.

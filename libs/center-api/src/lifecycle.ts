@@ -55,11 +55,12 @@ export interface CloneStep extends Clone {
 /** A cloned namespace that needs your attention before its release. */
 export interface CloneWarning extends NamespaceName {
   /**
-   * `link-removed`: the source extends `base`, which is private to another app or deleted. `encrypted`: its
-   * encrypted values can be decrypted only in the source. `not-copied`: its release is unreadable or too large.
+   * `link-removed`: the source extends `base`, which is private to another app or deleted. `encrypted`: the
+   * secrets at `paths` were not copied. `not-copied`: its release is unreadable or too large.
    */
   readonly kind: 'link-removed' | 'encrypted' | 'not-copied';
   readonly base?: string;
+  readonly paths?: readonly string[];
 }
 
 export interface CloneResult {

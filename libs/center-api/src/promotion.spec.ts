@@ -67,7 +67,13 @@ describe('a promotion', () => {
     [{ paths: ['db'], prune: true }, '# prod\ndb:\n  host: new # primary\n  pool: 5\n'],
     [{ paths: ['db.replica'] }, '# prod\ndb:\n  host: old # primary\n'],
   ])('with %j keeps comments, and saves nothing the second time', (options, content) => {
-    expect(saved(source, target, options)).toEqual({ format: 'yaml', content, seen: '0', basedOn: '4' });
+    expect(saved(source, target, options)).toEqual({
+      format: 'yaml',
+      keepSecrets: 'promotion',
+      content,
+      seen: '0',
+      basedOn: '4',
+    });
     expect(saved(source, { released: target, draft: { content } }, options)).toBeNull();
   });
 

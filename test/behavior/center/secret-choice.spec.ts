@@ -36,11 +36,13 @@ it('the clone of an environment gets secrets only on request', async () => {
   await fixture.run('config env clone live copy --secrets');
   expect(await revealIn('copy')).toContain('hunter2');
 
-  expect(await fixture.run('config env clone live stage')).toContain('has secrets that were not copied');
+  expect(await fixture.run('config env clone live stage')).toContain(
+    'secrets that were not copied (password)',
+  );
   expect(await revealIn('stage', 2)).not.toContain('hunter2');
-  await fixture.run('config release shop/vault --env stage', 2);
+  expect(await draftOf('vault', 'stage')).not.toContain('password');
   // A repeated clone overwrites no draft, so it must not report success for the secrets.
   expect(await fixture.run('config env clone live stage --secrets')).toContain('were not copied');
-  await fixture.run('config promote shop/vault --env live --to stage --secrets --overwrite');
+  await fixture.run('config promote shop/vault --env live --to stage --secrets');
   expect(await revealIn('stage')).toContain('hunter2');
 });

@@ -134,8 +134,13 @@ function Cloned({
   readonly open: () => void;
 }) {
   const { say } = useTexts();
-  const texts = warnings.map(({ kind, base = '', ...id }) =>
-    say(`cloneWarning_${kind}`, { name: refText(id), env: id.env, base }),
+  const texts = warnings.map(({ kind, base = '', paths = [], ...id }) =>
+    say(`cloneWarning_${kind}`, {
+      name: refText(id),
+      env: id.env,
+      base,
+      paths: paths.join(say('listSeparator')),
+    }),
   );
   return (
     <div className="lifecycle-form">

@@ -31,7 +31,7 @@ export const lifecycleEn = {
   'cloneWarning_link-removed':
     '{{name}} in {{env}} does not extend {{base}}, which is private or deleted. Add the values that it inherited.',
   cloneWarning_encrypted:
-    '{{name}} in {{env}} has secrets that were not copied. Set their values before you release it.',
+    '{{name}} in {{env}} has secrets that were not copied: {{paths}}. Set their values before you release it.',
   'cloneWarning_not-copied':
     '{{name}} in {{env}} was not copied, because its release is unreadable or too large.',
   delete_env: 'Delete environment',
@@ -106,7 +106,7 @@ export const lifecycleZh: Readonly<Record<keyof typeof lifecycleEn, string>> = {
   openClone: '打开副本',
   'cloneWarning_link-removed':
     '{{base}} 是私有的或已删除，因此 {{env}} 中的 {{name}} 未关联它。请补充原先继承的配置。',
-  cloneWarning_encrypted: '{{env}} 中的 {{name}} 含有未复制的密文，请在发布前设置这些值。',
+  cloneWarning_encrypted: '{{env}} 中的 {{name}} 含有未复制的密文：{{paths}}。请在发布前设置这些值。',
   'cloneWarning_not-copied': '{{env}} 中的 {{name}} 未被复制，因为其发布内容无法读取或过大。',
   delete_env: '删除环境',
   delete_app: '删除应用',

@@ -69,7 +69,7 @@ describe('cloning', () => {
     await share(true);
     await release(limits, 'key: enc:v1:k:AAAA\n', ['shop/billing']);
     await save(billing, 'rate: 2\n');
-    const warnings = [{ ...limits, app: 'shop2', kind: 'encrypted' }];
+    const warnings = [{ ...limits, app: 'shop2', kind: 'encrypted', paths: ['key'] }];
     expect(await clones().clone(owner, shopApp, { name: 'shop2' })).toEqual({
       drafts: 2,
       skipped: 0,

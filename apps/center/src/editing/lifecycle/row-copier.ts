@@ -6,6 +6,7 @@ import {
   ConfigModelError,
   currentKey,
   decodeNamespace,
+  type DocumentText,
   draftKey,
   encodeCatalogueRow,
   isWithin,
@@ -19,7 +20,7 @@ import {
   refText,
 } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
-import { DocumentSecrets } from '../../pipeline/keys/document-secrets.js';
+import { currentText, DocumentSecrets } from '../../pipeline/keys/document-secrets.js';
 import { type Principal } from '../../platform/access/principal.js';
 import { notDeleted } from '../../platform/namespace/deleted.js';
 import { isSharedWith } from '../../platform/namespace/sharing.js';
@@ -28,11 +29,11 @@ import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
 import { StoreWriter } from '../../platform/store/store-writer.js';
 import { Tombstones } from '../../platform/store/tombstones.js';
 import { fittedRow } from '../draft/draft.service.js';
+import { uncopiedSecrets, withoutSecrets } from './cloned-secrets.js';
 
 interface Cloning {
   readonly source: CatalogueObject;
   readonly target: CatalogueObject;
-  /** Otherwise the drafts keep the source's ciphertext, which blocks their release until it is replaced. */
   readonly copiesSecrets: boolean;
 }
 
@@ -93,9 +94,10 @@ export class RowCopier {
     );
     const allowed = await this.extendable(to, bases);
     const original = { format: current.row.format, content: current.content };
-    const text = cloning.copiesSecrets
-      ? { ...original, content: await this.secrets.cloned(principal, from, to, original) }
-      : original;
+    const content = cloning.copiesSecrets
+      ? await this.secrets.cloned(principal, from, to, original)
+      : withoutSecrets(original);
+    const text = { ...original, content };
     const note = { by, at: this.clock.wall() };
     const changes = notesAfter(undefined, undefined, text, note);
     const row = { ...text, extends: allowed, basedOn: 0n, changes, savedAt: note.at, savedBy: by };
@@ -106,12 +108,16 @@ export class RowCopier {
     const warnings = bases
       .filter((base) => !allowed.includes(base))
       .map((base): CloneWarning => ({ ...to, kind: 'link-removed', base: refText(base) }));
-    const ciphertexts = original.content.match(/\benc:v\d+:[\w.:-]*/g) ?? [];
-    const draft = revision === undefined ? (await readNamespace(this.client, to)).draft?.row : text;
-    if (ciphertexts.some((each) => draft?.content.includes(each)))
-      warnings.push({ ...to, kind: 'encrypted' });
+    const copy = revision === undefined ? await this.existing(to) : text;
+    const paths = uncopiedSecrets(original, copy);
+    if (paths.length > 0) warnings.push({ ...to, kind: 'encrypted', paths });
     // An interrupted run has lost its warnings, so a repeated one gives them again.
     return { outcome: revision !== undefined ? 'draft' : 'skipped', warnings };
+  }
+
+  private async existing(id: NamespaceId): Promise<DocumentText | undefined> {
+    const stored = await readNamespace(this.client, id);
+    return stored.draft?.row ?? currentText(stored);
   }
 
   /** Every link of a clone is new, so a private link that the source may keep is not copied. */

@@ -61,7 +61,7 @@ describe('setting a secret', () => {
     ['text', 'old', ''],
   ] as const)('encrypts it for instances and reveal, in %s %j', async (format, content, path) => {
     const value = 'hunter2 "密码"\n: #';
-    await world.center.drafts.save(root, billing, { format, content, seen: '0' });
+    await world.center.drafts.save(root, billing, { format, content, seen: '0', cleartextPaths: [path] });
     await world.set(billing, path, value);
     await world.release(billing);
     const instance = await world.instance('shop', 'billing', { appKey: await world.keyOf('shop') });

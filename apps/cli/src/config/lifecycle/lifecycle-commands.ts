@@ -15,7 +15,7 @@ import {
 } from '@conclave/config-model';
 import { UsageError } from '../../exit-codes.js';
 import { tableLines } from '../../table.js';
-import { counted } from '../base/changes.js';
+import { counted, pathName } from '../base/changes.js';
 import { requireEnv } from '../base/known-names.js';
 import { noteProductionMark } from '../base/production-notice.js';
 import { type ConfigSession } from '../base/session.js';
@@ -196,7 +196,7 @@ export const clone =
       ),
       ...(kind === 'env' && result.warnings.some((warning) => warning.kind === 'encrypted')
         ? [
-            `to copy the secrets of a namespace, run: conclave config promote NAMESPACE --env ${name} --to ${newName} --secrets --overwrite`,
+            `to copy the secrets of a namespace, run: conclave config promote NAMESPACE --env ${name} --to ${newName} --secrets`,
           ]
         : []),
     ]);
@@ -204,12 +204,12 @@ export const clone =
       noteProductionMark(session, { name: newName, isProduction: production ?? isProductionName(newName) });
   };
 
-function warningText({ kind, base }: CloneWarning): string {
+function warningText({ kind, base, paths = [] }: CloneWarning): string {
   switch (kind) {
     case 'link-removed':
       return `does not extend ${base}, which is private or deleted; add the values that it inherited`;
     case 'encrypted':
-      return 'has secrets that were not copied; set their values before you release it';
+      return `has secrets that were not copied (${paths.map(pathName).join(', ')}); set their values before you release it`;
     case 'not-copied':
       return 'was not copied, because its release is unreadable or too large';
   }

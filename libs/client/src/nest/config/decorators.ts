@@ -87,7 +87,7 @@ export function ConfigKey(
 
 /**
  * Marks a property as secret. Its value never appears in messages, logs or JSON; an object with it shows
- * `[redacted]` instead.
+ * `[redacted]` instead. Once an instance has reported it, the config center encrypts new values at its path.
  */
 export function Secret(): PropertyDecorator {
   return (prototype, property) => addSecret(prototype, nameOf('@Secret', property));
