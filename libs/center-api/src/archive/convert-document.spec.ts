@@ -9,7 +9,12 @@ type Row = readonly [name: string, format: DocumentFormat, content: string];
 describe('convertDocument', () => {
   it.each<readonly [...Row, string]>([
     ['JSON with comments', 'json', '{ // a\n  "u": "http://x", /* b */\n}', '{\n  "u": "http://x"\n}'],
-    ['a repeated property', 'properties', 'a=1\\\n  2\nb=3\na=4\n', '# a=1\\\n#   2\nb=3\na=4\n'],
+    [
+      'a repeated property',
+      'properties',
+      'a=1\\\n  2\nb=3\na=4\n',
+      '# an earlier value of a was removed\n\nb=3\na=4\n',
+    ],
     ['YAML with a trailing separator', 'yaml', '---\na: 1\n--- # end\n', '# ---\na: 1\n# --- # end\n'],
   ])('rewrites %s, with a notice', (_, format, content, rewritten) => {
     expect(convertDocument({ format, content })).toEqual({
@@ -29,10 +34,8 @@ describe('convertDocument', () => {
     ['several YAML documents', 'yaml', 'a: 1\n---\nb: 2\n'],
     ['a custom tag', 'yaml', 'a: !SHARDING x\n'],
     ['a number with a leading zero', 'yaml', 'zip: 01067\n'],
-  ])('keeps %s as text', (_, format, content) => {
-    const converted = convertDocument({ format, content });
-    expect(converted).toMatchObject({ format: 'text', content });
-    expect(converted.textReason).toMatch(/^line \d/);
+  ])('rejects %s, which has no keys, with the remedy', (_, format, content) => {
+    expect(() => convertDocument({ format, content })).toThrow(/^line \d.*split the file, or add \.txt/);
   });
 
   it.each<readonly [...Row, RegExp]>([
@@ -42,6 +45,7 @@ describe('convertDocument', () => {
     ['a duplicate YAML key', 'yaml', 'a: 1\na: 2\n', /duplicate key/],
     ['an alias without an anchor', 'yaml', 'a: *b\n', /no anchor/],
     ['a malformed escape', 'properties', 'a=C:\\users\n', /four hexadecimal/],
+    ['JSON in properties', 'properties', '{\n"a": 1\n}', /extension \.json/],
     ['NUL characters', 'properties', 'a\0=\x001\0', /utf-16le/],
     ['600 KiB', 'text', 'x'.repeat(600 * 1024), /limit of 512 KiB/],
     ['20,000 levels', 'json', '['.repeat(20_000) + ']'.repeat(20_000), /100/],

@@ -2,6 +2,7 @@ import {
   type ArchivedDocument,
   DocumentRejection,
   type ListedFile,
+  type RejectedDocument,
   withNotice,
 } from './archived-document.js';
 import { type EncodingOptions, fileText } from './file-text.js';
@@ -11,7 +12,7 @@ import { type FileContents } from './source-files.js';
 export class SourceReading {
   readonly documents: ArchivedDocument[] = [];
   readonly skipped: ListedFile[] = [];
-  readonly rejected: ListedFile[] = [];
+  readonly rejected: RejectedDocument[] = [];
 
   constructor(
     private readonly contents: FileContents,
@@ -35,7 +36,7 @@ export class SourceReading {
       this.documents.push(notice === undefined ? document : withNotice(document, notice));
     } catch (error) {
       if (!(error instanceof DocumentRejection)) throw error;
-      this.reject(file, error.message);
+      this.rejected.push(error.listed(file));
     }
   }
 
