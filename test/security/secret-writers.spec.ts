@@ -2,7 +2,9 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { CenterError, type SecretChoices } from '@conclave/center-api';
 import { type DocumentFormat } from '@conclave/config-model';
+import { strToU8, zipSync } from 'fflate';
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { apolloItems } from '../behavior/import-fixture.js';
 import { runCli } from '../behavior/run-cli.js';
 import { SecretSearch } from './secret-search.js';
 
@@ -20,7 +22,7 @@ const texts: Readonly<Record<DocumentFormat, string>> = {
 const formats = ['yaml', 'json', 'properties', 'text'] as const;
 const keyedFormats = formats.filter((format) => format !== 'text');
 
-/** Writes the password into the namespace `main` of an app. Resolves with the error, if it is rejected. */
+/** Writes the password into a namespace of an app. Resolves with the error, if it is rejected. */
 type Write = (app: string, choosesSecret: boolean) => Promise<string | undefined>;
 
 interface Writer {
@@ -34,7 +36,7 @@ interface Writer {
 let search: SecretSearch;
 const nameOf = (app: string) => ({ env: 'dev', app, namespace: 'main' });
 
-function fileWith(name: string, content: string): string {
+function fileWith(name: string, content: string | Uint8Array): string {
   const file = join(search.folder, name);
   mkdirSync(dirname(file), { recursive: true });
   writeFileSync(file, content);
@@ -72,6 +74,33 @@ function editing(set: Readonly<Record<string, string>>): Write {
   return request((app, choices) => search.center.editDraft(nameOf(app), { set, ...choices }));
 }
 
+/** Imports the first file, or the folder or archive that `source` names. */
+function importing(
+  filesOf: (app: string) => Readonly<Record<string, string | Uint8Array>>,
+  source?: string,
+): Write {
+  return command((app) => {
+    const [file] = Object.entries(filesOf(app)).map(([name, content]) =>
+      fileWith(`${app}-files/${name}`, content),
+    );
+    const words = source === undefined ? `${file} --app ${app}` : join(search.folder, `${app}-files`, source);
+    return `import ${words} --create`;
+  });
+}
+
+function nacosExport(dataId: string, content: string): Write {
+  const metadataOf = (app: string) => `metadata:\n- dataId: ${dataId}\n  group: ${app}\n  type: properties\n`;
+  return importing((app) => ({ [`${app}/${dataId}`]: content, '.metadata.yml': metadataOf(app) }), '.');
+}
+
+function zipOf(name: string, content: string): Write {
+  return importing(
+    (app) => ({ 'all.zip': zipSync({ [name.replaceAll('APP', app)]: strToU8(content) }) }),
+    'all.zip',
+  );
+}
+
+const items = apolloItems({ 'db.password': password });
 const writers: readonly Writer[] = [
   ...keyedFormats.flatMap((format) => [
     { title: 'set', format, write: command((app) => `set ${app}/main db.password=${password}`) },
@@ -92,7 +121,45 @@ const writers: readonly Writer[] = [
         search.center.saveDraft(nameOf(app), { content: texts[format], seen: '0', ...choices }),
       ),
     },
+    {
+      title: 'the import of a file',
+      format,
+      write: importing(() => ({ [`main.${format === 'text' ? 'txt' : format}`]: texts[format] })),
+    },
   ]),
+  {
+    title: 'the import of a folder',
+    format: 'yaml',
+    write: importing((app) => ({ [`${app}/main.yaml`]: texts.yaml }), '.'),
+  },
+  { title: 'the import of an archive', format: 'json', write: zipOf('APP/dev/main.json', texts.json) },
+  {
+    title: 'an Apollo archive',
+    format: 'properties',
+    write: zipOf('APP/DEV/APP+default+main.properties', items),
+  },
+  {
+    title: "Apollo's Export button",
+    format: 'properties',
+    write: importing(() => ({ 'main.properties': items })),
+  },
+  {
+    title: 'a Nacos export',
+    format: 'properties',
+    write: nacosExport('orders.properties', texts.properties),
+  },
+  {
+    title: 'a cipher- document of Nacos',
+    format: 'properties',
+    write: nacosExport('cipher-aes-orders.properties', `signing=${password}\n`),
+    isAutomatic: true,
+  },
+  {
+    title: 'the import of a .env file',
+    format: 'yaml',
+    write: importing(() => ({ '.env': `DB_PASSWORD=${password}\nOPS_MAINTENANCE_KEY=x${password}\n` })),
+    isAutomatic: true,
+  },
 ];
 
 beforeAll(async () => {
@@ -109,16 +176,13 @@ it.each(writers.map((writer, at) => ({ ...writer, app: `app-${at}` })))(
     await center.createNamespace(app, { name: 'main', format });
     if (!isAutomatic) expect(await write(app, false)).toMatch(/looks? like (a )?secret[^]*--secret/);
     expect(await write(app, !isAutomatic)).toBeUndefined();
-    const documents = (await center.namespaces('dev')).filter((each) => each.app === app);
-    const drafts = await Promise.all(
-      documents.map(({ namespace }) => center.namespace({ env: 'dev', app, namespace })),
+    const names = (await center.namespaces('dev')).filter((each) => each.app === app);
+    const states = await Promise.all(
+      names.map(({ namespace }) => center.namespace({ env: 'dev', app, namespace })),
     );
-    expect(drafts.map(({ draft }) => draft?.content).join()).toContain('enc:v1:');
-    expect(
-      await search.config(
-        `release ${drafts.flatMap(({ draft, namespace }) => (draft ? `${app}/${namespace}` : [])).join(' ')}`,
-      ),
-    ).toMatchObject({ code: 0 });
+    const [{ namespace, draft }] = states.filter((state) => state.draft !== null);
+    expect(draft?.content).toContain('enc:v1:');
+    await center.release({ env: 'dev', documents: [{ app, namespace }] });
   },
 );
 

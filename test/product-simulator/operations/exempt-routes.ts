@@ -4,5 +4,4 @@ const coordination = 'It changes no configuration, and the store simulator check
 export const exemptRoutes: Readonly<Record<string, string>> = {
   'POST /locks/force-release': coordination,
   'POST /elections/step-down': coordination,
-  'POST /envs/{env}/apps/{app}/namespaces/{namespace}/secrets/preview': 'It only reads.',
 };
