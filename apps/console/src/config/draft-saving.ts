@@ -18,6 +18,8 @@ import { ownEdits } from './own-edits.js';
  */
 const pauseMs = 1_000;
 const leastMs = 10_000;
+/** A slow center delays a navigation by at most this long. */
+const leavingWaitMs = 3_000;
 
 /** The state that the text on the page is based on. */
 interface Seen {
@@ -139,8 +141,8 @@ export class DraftSaving {
   /** Saves the last input before the user leaves. Resolves with true if it needs the user's choice, and would be lost. */
   async asksBeforeLeaving(): Promise<boolean> {
     if (this.isDone || this.isWaiting) return false;
-    await this.lastSave;
-    return needsAnswer(await this.save());
+    const timeout = new Promise((resolve) => window.setTimeout(resolve, leavingWaitMs));
+    return needsAnswer(await Promise.race([this.lastSave.then(() => this.save()), timeout]));
   }
 
   /** Saves the last input at once, because the user leaves the page. */

@@ -97,6 +97,7 @@ export function secretStories(ui: ProductionConsole): void {
       await ui.button(button).click();
       await expect.poll(content).toContain(path);
     }
+    ui.expectErrors(/status of 400/);
     await ui.openAs('safe-editor', '/dev/safe/billing');
     await ui.button(/Add key/).click();
     await ui.role('combobox', 'Key').fill('tablePassword');
