@@ -148,7 +148,7 @@ export function editingStories(ui: ProductionConsole): void {
       await draftOneDocument();
       expect(await drafted('OrderService/application')).toMatch(/retry\.max/);
       await billing.team.admin.createNamespace('post', { name: 'sender' });
-      await billing.team.admin.secrets.set({ ...billing.name, namespace: 'sender' }, [
+      await billing.team.editor.secrets.set({ ...billing.name, namespace: 'sender' }, [
         { path: 'password', value: 'kept' },
       ]);
       await choose('apollo.zip', zipSync({ 'post/sender.yaml': strToU8('from: a@example.com\ntoken: abc') }));
