@@ -84,7 +84,6 @@ const messages: Readonly<Record<string, string>> = {
     '以下新值疑似敏感信息：{paths}。请选择加密，或以明文存储。',
   'it has new values that look like secrets: {paths}; the config center has no usable keyring; …':
     '以下新值疑似敏感信息：{paths}。配置中心需要主密钥文件（--center-keyring）才能加密，你也可以选择以明文存储。',
-  'encrypts new secrets: {paths}': '将加密新的敏感信息：{paths}',
   'replaces an unreleased draft by {name}': '将覆盖 {name} 未发布的草稿',
   "there is no namespace '{name}' in '{env}'; …": '{env} 环境中没有命名空间 {name}，请检查名称。',
   "…: '{name}' is not a name; it has 1 to 63 of a-z, 0-9, …":
