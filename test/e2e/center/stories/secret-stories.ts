@@ -100,8 +100,8 @@ export function secretStories(ui: ProductionConsole): void {
     ui.expectErrors(/status of 400/);
     await ui.openAs('safe-editor', '/dev/safe/billing');
     await ui.button(/Add key/).click();
-    await ui.role('combobox', 'Key').fill('tablePassword');
-    await ui.role('textbox', 'Value').fill('hunter1');
+    await page.getByLabel('Key', { exact: true }).fill('tablePassword');
+    await page.getByLabel('Value', { exact: true }).fill('hunter1');
     await page.keyboard.press('Enter');
     await answer('tablePassword', 'Encrypt and save');
 
