@@ -87,7 +87,7 @@ export function ValueTable({ name, state }: ValueTableProps) {
           answer={(choice) =>
             // This notice shows a further error.
             void answer(choice).then(
-              () => setOpened(undefined),
+              () => setOpened((form) => (form === 'add' ? undefined : form)),
               () => undefined,
             )
           }
