@@ -19,7 +19,8 @@ export async function importFile(session: EditingSession): Promise<void> {
   const file = JSON.parse(JSON.stringify({ ...values, ...blanks }, withoutPasswords)) as object;
   const content = padded(draft.format, draft.format === 'json' ? JSON.stringify(file) : stringify(file));
   const document = { ...id, file: 'file', format: draft.format as 'yaml', content };
-  const request = (): Promise<unknown> => importDocuments(world.client, [document], { env: id.env });
+  const request = (): Promise<unknown> =>
+    importDocuments(world.client, [document], { env: id.env, overwrite: true });
   if (!(await session.attempt(`import \n${content}`, request, isAmbiguous))) return;
   await session.observe();
   const given = new Map(leavesOf(values));
@@ -62,7 +63,12 @@ export async function promote(session: EditingSession): Promise<void> {
   const outline = changedOutline(changedOutline(session.outline, draw), draw);
   const content = textOf({ ...outline, parts: { ...outline.parts, servers: 'token: dev-token\n' } });
   const { revision: seen } = await world.read(dev);
-  await world.center.drafts.save(root, dev, { content, format: outline.format, seen });
+  await world.center.drafts.save(root, dev, {
+    content,
+    format: outline.format,
+    seen,
+    cleartextPaths: ['token'],
+  });
   await world.center.releases.release(root, { env: 'dev', documents: [dev], skipUnchanged: true });
   const source = new Map(leavesOf((await world.read(dev)).current.tree));
   const target = new Map(leavesOf(current.tree));

@@ -18,54 +18,55 @@ import { documentTooLarge } from './source-files.js';
 /** A document that can be released. */
 export interface ConvertedDocument extends DocumentText {
   readonly notices: readonly string[];
-  /** Present when the document is valid but became text: the reason why it has no keys. */
-  readonly textReason?: string;
 }
 
-type IsSecret = (path: string) => boolean;
-type Rewrite = (text: string, isSecret: IsSecret) => string;
+type Rewrite = (text: string) => string;
 
 /** Each rewrite keeps the values that the document's original readers saw. */
 const rewrites: Readonly<Record<DocumentFormat, readonly [Rewrite, string] | undefined>> = {
   json: [withoutComments, 'comments and trailing commas were removed'],
-  properties: [
-    withoutRepeatedKeys,
-    'repeated keys keep their last value; the earlier lines are now comments',
-  ],
+  properties: [withoutRepeatedKeys, 'repeated keys keep their last value; the earlier values were removed'],
   yaml: [withoutEmptyDocuments, 'separators of empty YAML documents are now comments'],
   text: undefined,
 };
 
-/** Errors of the strict parsers that their formats' general parsers do not report. */
-const ambiguity = /^line \d+, column \d+: (?:duplicate key|the alias |the merge key)/;
+/** A no-break space, a zero-width space or a byte order mark. */
+const invisibleSpace = /[\u00A0\u200B\uFEFF]/;
+
+/** The properties parser would read each line of a JSON document as a key. */
+const jsonStart = /^\s*(?:\{\s*["}]|\[\s*[{"\]])/;
 
 /**
- * @param wasReleased true for an export. Its readers saw keys, so it never becomes text.
- * @param isSecret selects the paths whose values must not end up in a comment, which is never encrypted.
+ * @param wasReleased true for an export. It keeps the values that its readers saw.
  * @throws DocumentRejection
  */
-export function convertDocument(
-  given: DocumentText,
-  wasReleased = false,
-  isSecret: IsSecret = () => false,
-): ConvertedDocument {
+export function convertDocument(given: DocumentText, wasReleased = false): ConvertedDocument {
   const { format } = given;
   checkSize(given.content);
   if (!wasReleased) checkNoNul(given.content);
+  if (!wasReleased && format === 'properties' && jsonStart.test(given.content))
+    throw new DocumentRejection('it contains JSON, not properties; give it the extension .json');
   // The YAML library, which the steps below use, does not treat a single carriage return as a line ending.
   const content = format === 'yaml' ? given.content.replace(/\r(?!\n)/g, '\n') : given.content;
   const first = problemOf(format, content);
   const [rewrite, notice] = rewrites[format] ?? [];
   if (first === undefined || rewrite === undefined || notice === undefined)
     return { format, content, notices: [] };
-  const rewritten = rewrite(content, isSecret);
+  const rewritten = rewrite(content);
   checkSize(rewritten);
   const problem = rewritten === content ? first : problemOf(format, rewritten);
   const notices = rewritten === content ? [] : [notice];
   if (problem === undefined) return { format, content: rewritten, notices };
   if (wasReleased) return corrected({ format, content }, problem);
-  if (ambiguity.test(problem) || !isValid(format, rewritten)) throw new DocumentRejection(problem);
-  return { format: 'text', content: rewritten, notices, textReason: problem };
+  throw new DocumentRejection(
+    `${problem}; correct or split the file, or add .txt to its name to import it as text without keys`,
+  );
+}
+
+/** Renders only the values of a document, because comments are never encrypted. */
+export function withValuesOnly(document: ConvertedDocument): ConvertedDocument {
+  const { values, tree } = parseStored(document.format, document.content);
+  return { ...document, content: renderDocument(document.format, values, tree) };
 }
 
 export function isReadAsKeys(document: DocumentText): boolean {
@@ -74,6 +75,25 @@ export function isReadAsKeys(document: DocumentText): boolean {
   } catch (error) {
     if (error instanceof DocumentRejection) return false;
     throw error;
+  }
+}
+
+/**
+ * Text that was copied from a web page, or joined from several files, can have keys that look right but differ from
+ * those that the application reads.
+ *
+ * @throws DocumentRejection
+ */
+export function checkVisibleKeys({ format, content }: DocumentText): void {
+  for (const path of parseStored(format, content).values.keys()) {
+    const [character] = invisibleSpace.exec(path) ?? [];
+    if (character === undefined) continue;
+    // In properties, the rest of the key may be a value that the space was meant to separate.
+    const name = path.split(invisibleSpace).find((part) => part !== '') ?? '';
+    const code = character.charCodeAt(0).toString(16).toUpperCase().padStart(4, '0');
+    throw new DocumentRejection(
+      `the key '${name}' has the invisible character U+${code}; remove it, or replace it with an ordinary space`,
+    );
   }
 }
 
@@ -115,18 +135,6 @@ function corrected({ format, content }: DocumentText, problem: string): Converte
   }
 }
 
-function isValid(format: DocumentFormat, content: string): boolean {
-  if (format === 'yaml') return yamlDocuments(content).every(({ errors }) => errors.length === 0);
-  try {
-    // Every text is valid properties, except for a malformed escape.
-    if (format === 'properties') propertyLines(content);
-    else JSON.parse(content);
-    return format === 'json' || !/\\u(?![0-9a-fA-F]{4})/.test(content.replaceAll('\\\\', ''));
-  } catch {
-    return false;
-  }
-}
-
 /** Keeps line numbers, so that a later error points at the user's file. */
 function withoutComments(text: string): string {
   const stripped = stripJsonComments(text, { trailingCommas: true });
@@ -137,7 +145,8 @@ function withoutComments(text: string): string {
     .join('\n');
 }
 
-function withoutRepeatedKeys(text: string, isSecret: IsSecret): string {
+/** An earlier value may be a secret, and comments are never encrypted. Line numbers are kept. */
+function withoutRepeatedKeys(text: string): string {
   let lines: ReturnType<typeof propertyLines>;
   try {
     lines = propertyLines(text);
@@ -147,9 +156,9 @@ function withoutRepeatedKeys(text: string, isSecret: IsSecret): string {
   }
   const last = new Map(lines.map((line) => [line.path, line]));
   let [result, from] = ['', 0];
-  for (const { path, start, end } of lines.filter((line) => last.get(line.path) !== line)) {
-    const line = isSecret(path) ? 'an earlier value of a secret was removed' : text.slice(start, end);
-    result += `${text.slice(from, start)}# ${line.replace(/\r\n|[\r\n]/g, '$&# ')}`;
+  for (const { key, start, end } of lines.filter((line) => last.get(line.path) !== line)) {
+    const lineEndings = text.slice(start, end).replace(/[^\r\n]/g, '');
+    result += `${text.slice(from, start)}# an earlier value of ${key} was removed${lineEndings}`;
     from = end;
   }
   return result + text.slice(from);

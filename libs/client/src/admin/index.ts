@@ -18,6 +18,7 @@ export {
   type AuditAction,
   auditActions,
   authorHeader,
+  type AutoEncrypt,
   CenterClient,
   type CenterClientOptions,
   CenterError,
@@ -170,6 +171,7 @@ export {
   requestSignals,
   type RequestSummary,
   type SaveDraft,
+  type SecretChoices,
   type SecretChange,
   type ServiceEndpoint,
   type Since,
@@ -206,6 +208,7 @@ export type {
   DataKeys,
   KeyringStatus,
   KeySummary,
+  PreviewSecrets,
   PurgeCleartext,
   PurgedCleartext,
   RetireAppKeys,
@@ -217,6 +220,7 @@ export type {
   RotatedDataKey,
   SavedSecrets,
   SecretsClient,
+  SecretsPreview,
   SecretValue,
 } from '@conclave/center-api';
 export type {

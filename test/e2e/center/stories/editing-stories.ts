@@ -84,7 +84,6 @@ export function editingStories(ui: ProductionConsole): void {
       const text = 'export GREETING="a b"\nPORT=25\nPORT=80 # the newest\nSMTP_PASSWORD=hunter2';
       await ui.page.locator('textarea').fill(text);
       await ui.text('Repeated names keep their last value: PORT').waitFor();
-      await ui.text('look like secrets, but are not encrypted: SMTP_PASSWORD').waitFor();
       await ui.role('checkbox', 'SMTP_PASSWORD').check();
       expect(await ui.page.locator('.diff').innerText()).not.toContain('hunter2');
       await ui.button('Add 3 values to draft').click();
@@ -151,10 +150,12 @@ export function editingStories(ui: ProductionConsole): void {
       await draftOneDocument();
       expect(await drafted('OrderService/application')).toMatch(/retry\.max/);
       await billing.team.admin.createNamespace('post', { name: 'sender' });
-      await billing.team.admin.secrets.set({ ...billing.name, namespace: 'sender' }, [
+      await billing.team.editor.secrets.set({ ...billing.name, namespace: 'sender' }, [
         { path: 'password', value: 'kept' },
       ]);
-      await choose('apollo.zip', zipSync({ 'post/sender.yaml': strToU8('from: a@example.com') }));
+      await choose('apollo.zip', zipSync({ 'post/sender.yaml': strToU8('from: a@example.com\ntoken: abc') }));
+      await ui.button('Replace drafts by other authors').click();
+      await ui.button('Encrypt the secrets').click();
       await ui.text('keeps the secrets that the file omits: password').waitFor();
       await draftOneDocument();
       expect(await drafted('post/sender')).toMatch(/a@example\.com/);
@@ -162,8 +163,9 @@ export function editingStories(ui: ProductionConsole): void {
       await ui.role('textbox', 'App').fill('post');
       await ui.role('textbox', 'Variables to encrypt').fill('SMTP_PASSWORD');
       await ui.page.keyboard.press('Enter');
+      await ui.button('Keep references as text').click();
       await ui.text('encrypts: SMTP_PASSWORD').waitFor();
-      await ui.text('look like secrets: API_TOKEN').waitFor();
+      await ui.text('encrypts new secrets: API_TOKEN').waitFor();
       await ui.role('checkbox', 'Also expand $NAME').check();
       await ui.text('do not follow later changes: RELAY').waitFor();
       await draftOneDocument();
@@ -182,7 +184,7 @@ export function editingStories(ui: ProductionConsole): void {
       await draftOneDocument();
       expect(await drafted('post/port')).toMatch(/端/);
       await choose('unit.properties', Uint8Array.of(0x61, 0x3d, 0xc3, 0xab));
-      await ui.role('row', /unit.*also valid as GBK/).waitFor();
+      await ui.role('row', /Rejected.*unit.*both as UTF-8 and as GBK/).waitFor();
       await ui.role('checkbox', 'Force encoding').check();
       await ui.role('row', /unit.*converted from GBK/).waitFor();
       await ui.expectAccessible();
@@ -206,7 +208,7 @@ export function editingStories(ui: ProductionConsole): void {
       const { team, name } = billing;
       for (const env of ['dev', 'prod']) {
         const set = { 'retry.max': 3, 'db.password': `hunter-${env}` };
-        await team.editor.editDraft({ ...name, env }, { set });
+        await team.editor.editDraft({ ...name, env }, { set, cleartext: true });
         await team.release(env, 'billing');
       }
       const client = ui.fixture.instance(await ui.fixture.deploy('dev', 'fees'));

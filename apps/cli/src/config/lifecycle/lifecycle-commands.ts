@@ -15,7 +15,7 @@ import {
 } from '@conclave/config-model';
 import { exitCodes, UsageError } from '../../exit-codes.js';
 import { tableLines } from '../../table.js';
-import { counted } from '../base/changes.js';
+import { counted, pathName } from '../base/changes.js';
 import { requireApp, requireEnv } from '../base/known-names.js';
 import { noteProductionMark } from '../base/production-notice.js';
 import { type ConfigSession } from '../base/session.js';
@@ -178,14 +178,14 @@ export const clone =
     session: ConfigSession,
     name: string,
     newName: string,
-    { description, production }: Settings,
+    { description, production, secrets }: Settings & { readonly secrets?: boolean },
   ): Promise<number> => {
     const target = objectOf(kind, newName);
     const names =
       target.kind === 'namespace' ? { name: target.namespace, app: target.app } : { name: newName };
     const result = await session.center.lifecycle.clone(
       objectOf(kind, name),
-      { ...names, description, isProduction: production },
+      { ...names, description, isProduction: production, secrets },
       (done, total) => {
         if (done < total) session.terminal.tell(`copied ${done} of ${total}`);
       },
@@ -196,6 +196,11 @@ export const clone =
       ...result.warnings.map(
         (warning) => `warning: ${refText(warning)} in ${warning.env} ${warningText(warning)}`,
       ),
+      ...(kind === 'env' && result.warnings.some((warning) => warning.kind === 'encrypted')
+        ? [
+            `to copy the secrets of a namespace, run: conclave config promote NAMESPACE --env ${name} --to ${newName} --secrets`,
+          ]
+        : []),
     ]);
     if (kind === 'env')
       noteProductionMark(session, { name: newName, isProduction: production ?? isProductionName(newName) });
@@ -203,12 +208,12 @@ export const clone =
     return isIncomplete ? exitCodes.failed : exitCodes.done;
   };
 
-function warningText({ kind, base }: CloneWarning): string {
+function warningText({ kind, base, paths = [] }: CloneWarning): string {
   switch (kind) {
     case 'link-removed':
       return `does not extend ${base}, which is private or deleted; add the values that it inherited`;
     case 'encrypted':
-      return 'has encrypted values that only the source can decrypt; encrypt them again';
+      return `has secrets that were not copied (${paths.map(pathName).join(', ')}); set their values before you release it`;
     case 'not-copied':
       return 'was not copied, because its release is unreadable or too large';
   }
