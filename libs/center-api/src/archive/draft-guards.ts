@@ -34,7 +34,7 @@ export function checkOtherAuthors(
   state: NamespaceState | undefined,
   author: string | undefined,
 ): void {
-  if (!state?.draft) return;
+  if (!state?.draft || isSameAsRelease(state.draft, state)) return;
   const others = [...authorsOf(state.draft, saved)].filter((name) => name !== author);
   if (others.length === 0) return;
   throw new DocumentRejection(
@@ -42,6 +42,10 @@ export function checkOtherAuthors(
       'release or discard that draft, or replace it (--overwrite)',
     { code: 'conflict', choices: ['overwrite'] },
   );
+}
+
+function isSameAsRelease(draft: DraftDocument, { current }: NamespaceState): boolean {
+  return draft.content === current?.content && draft.settings === undefined;
 }
 
 /** The user who saved the draft last, and the authors of the changes that the import would undo. */

@@ -147,6 +147,9 @@ async function saveDraft(center: CenterClient, document: PlannedDocument): Promi
     ...secretChoices,
     ...(document.hasHiddenBases && { keepSecrets: 'import' }),
   });
+  // Only the save could show that the secrets equal those of the release. Its draft would look like pending work.
+  if (seen === '0' && draft.content === unchanged?.content)
+    await center.discardDraft(document, draft.revision);
   const { keptSecrets: kept = [] } = draft;
   const keptNotices = pathsNotice('keeps inherited secrets that the file leaves empty', kept);
   return {
