@@ -51,6 +51,11 @@ export function addCenterCommand(program) {
     )
     .option('--listen <host:port>', 'address that the config center listens on', '127.0.0.1:2381')
     .option('--login', "require a login with the cluster's users and roles; --user needs the root role")
+    .option('--no-login', 'give every client full access; beyond loopback, this or --login is required')
+    .option(
+      '--host-whitelist <names>',
+      'comma-separated host names that clients use; without --login, a name with a dot must be listed',
+    )
     .option('--user <name[:password]>', 'cluster credentials, or set CONCLAVE_USER or CONCLAVE_TOKEN')
     .option('--password <password>', 'password for --user, or set CONCLAVE_PASSWORD')
     .option(

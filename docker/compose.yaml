@@ -1,5 +1,6 @@
 # Three members on one host: docker compose -f docker/compose.yaml up
 # Their ports are open on this host only. To survive the loss of a host, run each member on its own machine, with TLS.
+# They deny all clients until you open the link in /var/lib/conclave/first-administrator. See docs/operations/containers.md.
 name: conclave
 
 x-container: &container

@@ -31,7 +31,7 @@ export async function initMembers(
       const directory = join(folder, 'members', name);
       const configFile = join(directory, 'conclave.yaml');
       const config = parseDocument(readFileSync(configFile, 'utf8'));
-      // A member with a config file ignores its flags.
+      // A member with a config file rejects other flags.
       for (const flag of [...specFlags, ...flags]) {
         const [key, value = 'true'] = flag.replace(/^--/, '').split(/=(.*)/);
         config.set(key, value);

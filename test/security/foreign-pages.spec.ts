@@ -27,7 +27,14 @@ const rows: readonly Row[] = [
   { who: 'a program', method: 'GET', host: own, statuses: [200, 200] },
   { who: 'a program', method: 'POST', host: own, statuses: [200, 200] },
   { who: "a member's own page", method: 'POST', host: own, origin: `http://${own}`, statuses: [200, 200] },
-  { who: 'a proxy with a name of its own', method: 'POST', host: 'config.example', statuses: [200, 200] },
+  { who: 'a proxy with a name of its own', method: 'POST', host: 'config.example', statuses: [200, 421] },
+  {
+    who: 'a page on another port',
+    method: 'POST',
+    host: own,
+    origin: 'http://localhost:3000',
+    statuses: [403, 403],
+  },
   { who: 'a foreign page', method: 'GET', host: own, origin: 'http://evil.example', statuses: [403, 403] },
   { who: 'a foreign page', method: 'POST', host: own, origin: 'http://evil.example', statuses: [403, 403] },
   {
@@ -68,8 +75,8 @@ function answerAsCenter(request: IncomingMessage, response: ServerResponse): voi
   }
 }
 
-describe('web pages on the machine of a member', () => {
-  const policy = new AccessPolicy({ cors: [], hostWhitelist: [], ownHosts: [], isLoopbackOnly: true });
+describe.each([true, false])('web pages, where the listener is loopback only: %s', (isLoopbackOnly) => {
+  const policy = new AccessPolicy({ cors: [], hostWhitelist: [], ownHosts: [], isLoopbackOnly });
   const front = new HttpFront(policy);
   let server: Server;
   let port: number;
@@ -77,6 +84,7 @@ describe('web pages on the machine of a member', () => {
   beforeAll(async () => {
     front.delegate({
       isMeant: (url = '') => url.startsWith('/api/'),
+      requiresLogin: () => false,
       forward: answerAsCenter,
       upgrade: (_request, socket) => socket.destroy(),
     });
@@ -103,6 +111,9 @@ describe('web pages on the machine of a member', () => {
 
   it.each(rows)('$who: $method', async (row) => {
     const paths = ['/v3/kv/range', '/api/v1/apps'];
-    expect(await Promise.all(paths.map((path) => statusOf(path, row)))).toEqual(row.statuses);
+    // Beyond loopback, reads outside the config center accept any name. They return no stored data.
+    const [json, center] = row.statuses;
+    const expected = [json === 421 && !isLoopbackOnly ? 200 : json, center];
+    expect(await Promise.all(paths.map((path) => statusOf(path, row)))).toEqual(expected);
   });
 });

@@ -94,7 +94,13 @@ it('a member leaves another one whose certificate is revoked while they are conn
   const [peerCertFile, peerKeyFile] = installPair(folder, 'own', authority.issue('own'));
   const peerTrustedCaFile = authority.certificatePath;
   const { options } = optionsFrom(
-    { peerCertFile, peerKeyFile, peerTrustedCaFile, peerCrlFile: lists },
+    {
+      listenPeerUrls: 'https://127.0.0.1:0',
+      peerCertFile,
+      peerKeyFile,
+      peerTrustedCaFile,
+      peerCrlFile: lists,
+    },
     optionsDisk,
   );
   const context = await TlsContext.forPeers(options, silentLogger);

@@ -16,6 +16,7 @@ clusterDomain: cluster.local
 # History to retain for watches and reads of old revisions. Release history is not affected.
 retention: 1h
 # Deny anonymous access from the first start. The log explains how to create the first administrator.
+# With false, every client has full access until you enable authentication.
 requireAuth: true
 # Additional server flags, such as --quota-backend-bytes=4294967296.
 extraArgs: []

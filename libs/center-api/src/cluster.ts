@@ -48,7 +48,7 @@ export interface StoreUsage {
   readonly isComplete: boolean;
   /** True if history within the retention was compacted in the last ten minutes, and the store is still nearly full. */
   readonly compactsEarly: boolean;
-  /** True if automatic compaction is enabled. */
+  /** True if a retention is set. */
   readonly hasRetention?: boolean;
   /** The net growth over the last hour, but at most the last minute's growth. Absent for an hour after a start. */
   readonly growthBytesPerSecond?: number;
@@ -66,6 +66,10 @@ export interface MemberReport {
   readonly outOfService?: OutOfServiceCause;
   /** Present while the member has damaged data. Without a source for a repair, it keeps serving. */
   readonly isDamaged?: boolean;
+  /** Present while other machines have full access without credentials, unless `--require-auth=false` is given. */
+  readonly isOpen?: boolean;
+  /** Present if the member takes backups, and its keyring is the default file in its data directory. */
+  readonly hasKeyringOnDataDisk?: boolean;
   readonly commitIndex: number;
   readonly appliedIndex: number;
   /** The bytes that count against the quota. */
@@ -119,6 +123,7 @@ export type ClusterProblem =
   | { readonly kind: 'no-leader' }
   | { readonly kind: 'corrupt' | 'no-space' | 'unreachable' | 'backup-overdue'; readonly member: string }
   | { readonly kind: 'damaged-data'; readonly member: string }
+  | { readonly kind: 'open-access' | 'keyring-on-data-disk'; readonly member: string }
   | { readonly kind: 'all-damaged' }
   | { readonly kind: 'out-of-service'; readonly member: string; readonly cause: OutOfServiceCause }
   | { readonly kind: 'clock-skew'; readonly member: string; readonly seconds: number }

@@ -109,9 +109,9 @@ export type StoreIssue =
   | { readonly kind: 'cluster'; readonly severity: 'error' | 'warning'; readonly problem: ClusterProblem }
   | { readonly kind: 'background-job'; readonly severity: 'warning'; readonly jobs: readonly JobStatus[] };
 
-/** These stop writes. The others are warnings. */
-export function isOutage({ kind }: ClusterProblem): boolean {
-  return kind === 'no-leader' || kind === 'corrupt' || kind === 'no-space';
+/** Errors stop writes, expose the store, or would lose its secrets. The other problems are warnings. */
+export function isClusterError({ kind }: ClusterProblem): boolean {
+  return ['no-leader', 'corrupt', 'no-space', 'open-access', 'keyring-on-data-disk'].includes(kind);
 }
 
 /**
@@ -123,7 +123,7 @@ export function clusterIssues({ problems, jobs: all = [] }: ClusterStatus): read
   return [
     ...problems.map((problem): StoreIssue => ({
       kind: 'cluster',
-      severity: isOutage(problem) ? 'error' : 'warning',
+      severity: isClusterError(problem) ? 'error' : 'warning',
       problem,
     })),
     ...(jobs.length === 0 ? [] : [{ kind: 'background-job', severity: 'warning', jobs } as const]),

@@ -108,8 +108,9 @@ it.each(['user delete root', 'user revoke-role root root'])('explains why %s is 
   await expect(admin.run(line)).rejects.toThrow('until you run `conclave auth disable`');
 });
 
-it('warns about a malformed role of the config center', async () => {
-  expect((await admin.run('role add config:editr:shop')).stderr).toContain('config:ROLE:ENV/APP/NAMESPACE');
+it('rejects a malformed role of the config center', async () => {
+  await expect(admin.run('role add config:editr:shop')).rejects.toThrow('config:ROLE:ENV/APP/NAMESPACE');
+  expect(await admin.text('role list')).not.toContain('editr');
   expect((await admin.run('role add config:editor:*/shop/*')).stderr).toBe('');
 });
 

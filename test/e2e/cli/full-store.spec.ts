@@ -117,7 +117,6 @@ it(
 it('compacts history that expired while the member was stopped', async () => {
   const flags = ['--auto-compaction-retention=1h'];
   const first = await startMember([]);
-  expect(first.output).toMatch(/"warn".*--auto-compaction-retention/);
   for (const value of ['1', '2']) await new Operator(first.address).run(`put k ${value}`);
   await first.stop();
   const sampling = await startMember(flags, { directory: first.directory });

@@ -32,7 +32,7 @@ it('fails at once until the first administrator exists', async () => {
   const cli = new Operator(member.address);
   for (const line of ['auth status', 'user add root:pw', 'auth enable', 'watch k', 'status --user=root:pw'])
     await expect(cli.run(`${line} --command-timeout=10m`), line).rejects.toThrow(
-      /^exit 1: (\S+ )?conclave: this member requires authentication .* its data directory\n$/,
+      /^exit 1: (\S+ )?conclave: this member requires authentication .* its data directory, .*--require-auth=false\n$/,
     );
 });
 

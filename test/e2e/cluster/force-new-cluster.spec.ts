@@ -4,7 +4,7 @@ import { MemberProcess } from '../../members/member-process.js';
 import { ClusterFixture } from './cluster-fixture.js';
 
 const keys = 300;
-const forcing = { CONCLAVE_FORCE_NEW_CLUSTER: 'true' };
+const forcing = { CONCLAVE_FORCE_NEW_CLUSTER: 'true', CONCLAVE_RESTORE_GRACE: '0s' };
 
 async function names({ url }: MemberProcess): Promise<string[]> {
   await using client = createClient({ endpoints: [url] });
@@ -31,6 +31,8 @@ it('a survivor goes on alone with all that was acknowledged, refuses the others,
     new Map(Array.from({ length: keys }, (_, n) => [`key/${n}`, `value ${n}`])),
   );
   await fixture.client([survivor]).kv.put('alone', '1');
+  // The revision is now a time in microseconds, so it exceeds every fencing token of the lost members.
+  expect((await fixture.client([survivor]).kv.get('alone'))?.modRevision).toBeGreaterThan(10n ** 15n);
   expect(await names(survivor)).toEqual(['m1']);
 
   // A former member that returns is told that it was removed.

@@ -38,7 +38,11 @@ describe.skipIf(!hasProgram('helm'))('the Helm chart', () => {
       containers: [{ image: `conclave:${version}`, securityContext: { readOnlyRootFilesystem: true } }],
     });
     expect(chart.pod.containers[0].args).toEqual(
-      expect.arrayContaining(['--auto-compaction-retention=1h', '--backup-interval=1h', '--require-auth']),
+      expect.arrayContaining([
+        '--auto-compaction-retention=1h',
+        '--backup-interval=1h',
+        '--require-auth=true',
+      ]),
     );
     expect(chart.pod.initContainers).toBeUndefined();
     const { labels } = template.metadata;
@@ -147,7 +151,7 @@ describe.skipIf(!hasProgram('helm'))('the Helm chart', () => {
         expect(certificate.verify(new X509Certificate(file(`${side}trusted-ca-file`)).publicKey)).toBe(true);
       }
       expect(atob(file('center-keyring'))).toHaveLength(32);
-      expect(command).toEqual(expect.arrayContaining(['--require-auth', '--client-cert-optional']));
+      expect(command).toEqual(expect.arrayContaining(['--require-auth=true', '--client-cert-optional']));
     }
     for (const { metadata } of secrets) expect(metadata).toMatchObject({ namespace });
   });
@@ -185,6 +189,7 @@ describe.skipIf(!hasProgram('helm'))('the Helm chart', () => {
     };
     const first = new RenderedChart(values);
     const pods = first.containers();
+    expect(pods[0]!.command).toContain('--require-auth=false');
     const containers = new LocalContainers();
     onTestFinished(() => containers.sandbox.remove());
     containers.sandbox.installServer(containers.image);

@@ -87,9 +87,6 @@ async function expectWorkingProduct(
   const member: Container = { host, command: [...server, ...imageCommand('CMD'), ...peer], mounts };
   const running = containers.start(member);
   await running.says(readyLine);
-  expect(running.output, "the image's default retention applies").not.toContain(
-    'auto-compaction is disabled',
-  );
   const config = (...words: string[]) =>
     containers.run({ host, command: [...conclave, 'config', ...words, `--center=${url}`], mounts: {} });
   await config('set', 'shop/billing', 'currency=doubloons', '--create');

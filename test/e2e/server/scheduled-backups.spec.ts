@@ -46,12 +46,11 @@ it('backs up two members into one folder, but not without quorum', async () => {
   expect(await metric(first, enabled)).toBe(1);
 });
 
-it('reports that backups are off, and warns about a schedule without a directory', async () => {
-  const member = await MemberProcess.create('conclave', { flags: ['--backup-interval=5m'] });
+it('reports that backups are off', async () => {
+  const member = await MemberProcess.create('conclave');
   onTestFinished(() => member.remove());
   await member.start();
   for (const name of [enabled, lastSuccess, failures]) expect(await metric(member, name)).toBe(0);
-  expect(member.output).toContain('--backup-interval has no effect: set --backup-dir');
 });
 
 it('starts and backs up with a low priority, which its threads may not raise', async () => {

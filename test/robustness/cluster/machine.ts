@@ -39,7 +39,7 @@ export class Machine {
   readonly clock: ShiftedClock | undefined;
 
   constructor(
-    kind: MemberKind,
+    private readonly kind: MemberKind,
     private readonly place: NetworkPlace,
     { hasSmallDisks }: Surroundings,
   ) {
@@ -51,7 +51,9 @@ export class Machine {
     const { place, disk, clock } = this;
     const wrapper = [...place.wrapper, ...(disk?.wrapper ?? [])];
     const environment = { ...tracedEnvironment, ...clock?.environment };
-    return { wrapper, environment, ...(disk && { directory: disk.directory }) };
+    // In a network namespace, a member listens beyond loopback, and the test's clients have no credentials.
+    const flags = this.kind === 'conclave' ? ['--require-auth=false'] : [];
+    return { wrapper, environment, flags, ...(disk && { directory: disk.directory }) };
   }
 
   remove(): void {

@@ -17,8 +17,10 @@ export interface CenterCommandOptions {
   readonly listen: string;
   /** `name` or `name:password`. The password may be in CONCLAVE_PASSWORD instead. */
   readonly user?: string;
-  /** Authenticates callers against the users of the store. */
+  /** Authenticates callers against the users of the store. Beyond loopback, it must be true or false. */
   readonly login?: boolean;
+  /** Comma-separated host names under which clients reach the center. */
+  readonly hostWhitelist?: string;
   readonly cacert?: string;
   readonly cert?: string;
   readonly key?: string;
@@ -49,7 +51,7 @@ export async function runCenter(options: CenterCommandOptions, environment = pro
   const problem =
     host === '' || !numbers.every((number) => Number.isInteger(number) && number > 0)
       ? '--listen must be host:port, and --releases and --audit-days must be positive integers'
-      : proxy && proxyProblem(proxy);
+      : (loginProblem(host, options.login) ?? (proxy && proxyProblem(proxy)));
   if (problem !== undefined) {
     tell(problem);
     process.exitCode = exitUsage;
@@ -75,12 +77,11 @@ export async function runCenter(options: CenterCommandOptions, environment = pro
       history: { releases, auditDays },
       index,
       proxy,
+      publicHosts: options.hostWhitelist?.split(/[\s,]+/).filter(Boolean) ?? [],
       ...(options.keyring === undefined ? {} : { keyring: { file: options.keyring } }),
       certificates: { caFiles: options.cacert === undefined ? [] : [options.cacert] },
       onDefect: (error) => tell(error instanceof Error ? (error.stack ?? error.message) : String(error)),
     });
-    const warning = exposureWarning(host, login !== undefined);
-    if (warning !== undefined) tell(warning);
     process.stdout.write(`config center  ${center.url}  for ${options.endpoints}\n`);
     const end = async (): Promise<void> => {
       await center.close();
@@ -97,11 +98,11 @@ export async function runCenter(options: CenterCommandOptions, environment = pro
 }
 
 /** @param host as given in `--listen`. */
-export function exposureWarning(host: string, hasLogin: boolean): string | undefined {
-  if (hasLogin || /^(?:localhost|127(?:\.\d+){3}|\[?::1\]?)$/i.test(host)) return undefined;
+export function loginProblem(host: string, login: boolean | undefined): string | undefined {
+  if (login !== undefined || /^(?:localhost|127(?:\.\d+){3}|\[?::1\]?)$/i.test(host)) return undefined;
   return (
-    `warning: the config center listens on ${host} without a login, so every client that reaches it can ` +
-    'read and change all configuration; add --login, or listen on 127.0.0.1'
+    `other machines can reach a config center on ${host}; add --login to require credentials, or --no-login to ` +
+    'let every client read and change all configuration'
   );
 }
 

@@ -14,6 +14,7 @@ import { type Member } from '../platform/runtime/runtime.js';
 import { after } from '../platform/runtime/timing.js';
 import { createCenterApplication } from './center-application.js';
 import { serveConsole } from './console-files.js';
+import { checkHostNames } from './host-check.js';
 import { CenterMetrics } from './metrics/center-metrics.js';
 import { type CenterSample, renderSamples } from './metrics/metric-catalogue.js';
 
@@ -66,6 +67,13 @@ export async function serveCenter(serving: CenterServing): Promise<RunningCenter
     member: member ?? noMember,
   };
   const { app } = await createCenterApplication(runtime, options);
+  if ('host' in listen) {
+    checkHostNames(app.getHttpAdapter().getInstance(), {
+      whitelist: options.publicHosts ?? [],
+      ownHosts: [listen.host],
+      requiresLogin: member !== undefined,
+    });
+  }
   app
     .getHttpAdapter()
     .getInstance()

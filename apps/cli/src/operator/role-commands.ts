@@ -17,9 +17,9 @@ interface KeyRange {
 export function addRoleCommands(program: Command, define: DefineCommand): void {
   const role = program.command('role').description('manage roles and their permissions');
   define(role, 'add <role>', 'create a role', async (session, name: string) => {
+    await checkRoleName(name);
     await session.client.cluster.call('roleAdd', { name });
     session.show({ role: name }, [`role ${name} created`]);
-    await warnIfMalformed(session, name);
   });
   define(role, 'list', 'list all roles', async (session) => {
     const { roles } = await session.client.cluster.call('roleList', {});
@@ -42,12 +42,12 @@ export function addRoleCommands(program: Command, define: DefineCommand): void {
 }
 
 /** The store accepts any name, but the config center ignores a role that it cannot parse. */
-async function warnIfMalformed({ terminal }: OperatorSession, role: string): Promise<void> {
+async function checkRoleName(role: string): Promise<void> {
   if (!role.startsWith('config:')) return;
   const { configRoles, parseGrant } = await import('@conclave/center-api');
   if (parseGrant(role) !== undefined) return;
-  terminal.tell(
-    `warning: ${role} grants nothing in the config center; name such a role config:ROLE:ENV/APP/NAMESPACE, where ROLE is one of ${configRoles.join(', ')}`,
+  throw new Error(
+    `${role} would grant nothing in the config center, so it was not created; name such a role config:ROLE:ENV/APP/NAMESPACE, where ROLE is one of ${configRoles.join(', ')}`,
   );
 }
 

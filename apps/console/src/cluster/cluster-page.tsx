@@ -1,5 +1,5 @@
 import './cluster.css';
-import { type ClusterBackup, type ClusterStatus, isOutage } from '@conclave/center-api';
+import { type ClusterBackup, type ClusterStatus, isClusterError } from '@conclave/center-api';
 import { useQuery } from '@tanstack/react-query';
 import { Failure, Skeleton } from '../parts/failure.js';
 import { When } from '../parts/when.js';
@@ -81,7 +81,11 @@ function Problems({
   return (
     <>
       {problems.map((problem) => (
-        <div key={problemKey(problem)} className={`notice ${isOutage(problem) ? 'bad' : ''}`} role="status">
+        <div
+          key={problemKey(problem)}
+          className={`notice ${isClusterError(problem) ? 'bad' : ''}`}
+          role="status"
+        >
           <Problem problem={problem} />
         </div>
       ))}

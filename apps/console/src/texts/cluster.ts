@@ -85,7 +85,7 @@ export const clusterEn = {
     'Delete keys, reduce the writes of the largest apps, or raise `--quota-backend-bytes`. Its writes resume when compaction has freed space.',
   'problem_early-compaction': 'History is compacted early because the store is nearly full',
   'remedy_early-compaction':
-    'At least two minutes of history remain, and releases are unaffected. To keep the full retention, reduce the writes of the largest apps, or raise `--quota-backend-bytes`.',
+    'At least two minutes of history remain, and releases are unaffected. Set a shorter `--auto-compaction-retention`, reduce the writes of the largest apps, or raise `--quota-backend-bytes`.',
   'problem_no-leader': 'No leader: writes and locks are unavailable',
   'remedy_no-leader':
     'Start the stopped members and check the network between them. If no member has a leader and a majority is lost permanently, rebuild from a survivor with `--recover-member`, as the troubleshooting guide describes.',
@@ -128,6 +128,13 @@ export const clusterEn = {
   'problem_certificate-expired': 'Member {{member}} has an expired certificate: new connections can fail',
   'remedy_certificate-expired':
     'Its log says which one. Renew it before you restart members or applications, for example with `conclave init renew`.',
+  'problem_open-access': 'Member {{member}} gives other machines full access without credentials',
+  'remedy_open-access':
+    'Enable authentication under Settings › Access. If anonymous access is intended, start the member with `--require-auth=false`.',
+  'problem_keyring-on-data-disk':
+    'The keyring of {{member}} is on its data disk: backups alone cannot restore secrets',
+  'remedy_keyring-on-data-disk':
+    'Copy `center/master.keys` from its data directory to another disk, and restart the member with that copy as `--center-keyring`.',
   'problem_backup-overdue': 'Backups on {{member}} are overdue',
   'remedy_backup-overdue':
     'Search its log for `scheduled backup failed`, and check that `--backup-dir` is writable and has space.',
@@ -219,7 +226,7 @@ export const clusterZh: Readonly<Record<keyof typeof clusterEn, string>> = {
     '请删除键、减少用量最大的应用的写入，或调大 `--quota-backend-bytes`。压缩腾出空间后，写入会自动恢复。',
   'problem_early-compaction': '存储即将用满，历史版本已被提前压缩',
   'remedy_early-compaction':
-    '至少保留最近两分钟的历史版本，发布记录不受影响。如需完整的保留时长，请减少用量最大的应用的写入，或调大 `--quota-backend-bytes`。',
+    '至少保留最近两分钟的历史版本，发布记录不受影响。请设置更短的 `--auto-compaction-retention`、减少用量最大的应用的写入，或调大 `--quota-backend-bytes`。',
   'problem_no-leader': '没有主节点，写入和锁不可用',
   'remedy_no-leader':
     '请启动已停止的节点，并检查节点间的网络。若所有节点都没有主节点，且多数节点已无法恢复，请按故障排查文档，用 `--recover-member` 从存活节点重建集群。',
@@ -259,6 +266,12 @@ export const clusterZh: Readonly<Record<keyof typeof clusterEn, string>> = {
   'problem_certificate-expired': '{{member}} 的证书已过期：新连接可能失败',
   'remedy_certificate-expired':
     '该节点的日志会指出是哪一个。请在重启节点或应用之前续期，例如运行 `conclave init renew`。',
+  'problem_open-access': '其他机器无需凭据即可完全访问节点 {{member}}',
+  'remedy_open-access':
+    '请在访问控制页面启用身份认证。如确需允许匿名访问，请用 `--require-auth=false` 启动该节点。',
+  'problem_keyring-on-data-disk': '{{member}} 的主密钥文件位于数据盘上，仅凭备份无法恢复密文',
+  'remedy_keyring-on-data-disk':
+    '请将其数据目录中的 `center/master.keys` 复制到另一块磁盘，再用 `--center-keyring` 指定该副本并重启节点。',
   'problem_backup-overdue': '{{member}} 的备份已逾期',
   'remedy_backup-overdue':
     '请在其日志中搜索 `scheduled backup failed`，并确认 `--backup-dir` 可写且空间充足。',

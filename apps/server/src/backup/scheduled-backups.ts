@@ -5,7 +5,6 @@ import { type Clock } from '../engine/platform/clock.js';
 import { type Logger } from '../engine/platform/logger.js';
 import { type Meter } from '../engine/platform/meter.js';
 import { NodeDisk } from '../engine/platform/node-disk.js';
-import { backupFlags } from '../options/flags/backup.js';
 import { type ServerOptions } from '../options/server-options.js';
 import { BackupFolder } from './backup-folder.js';
 import { BackupSchedule } from './backup-schedule.js';
@@ -32,13 +31,7 @@ export function startScheduledBackups(
   { clock, logger, meter }: Platform,
   memberNames: () => Promise<readonly string[]>,
 ): ScheduledBackups {
-  const isInMemory = !(engine.snapshotSource.disk instanceof NodeDisk);
-  if (options.backupDir === '' || isInMemory) {
-    if (options.backupDir === '') warnAboutUnusedFlags(options, logger);
-    else
-      logger.warn(
-        '--backup-dir has no effect: an in-memory member cannot be backed up; set a data directory',
-      );
+  if (options.backupDir === '') {
     registerMetrics(meter, undefined);
     return { stop: () => Promise.resolve() };
   }
@@ -78,14 +71,6 @@ function registerMetrics(meter: Meter, schedule: BackupSchedule | undefined): vo
     'The number of scheduled backups that failed.',
     () => schedule?.failures ?? 0,
   );
-}
-
-function warnAboutUnusedFlags(options: ServerOptions, logger: Logger): void {
-  for (const option of ['backupInterval', 'backupKeep'] as const) {
-    const flag = backupFlags[option];
-    if (options[option] !== flag.parse(flag.defaultText))
-      logger.warn(`--${flag.flag} has no effect: set --backup-dir to enable scheduled backups`);
-  }
 }
 
 async function warnAboutSharedVolume({ backupDir, dataDir }: ServerOptions, logger: Logger): Promise<void> {

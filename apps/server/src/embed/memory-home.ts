@@ -4,6 +4,8 @@ import { NodeClock } from '../engine/platform/node-clock.js';
 import { NodeRandom } from '../engine/platform/node-random.js';
 import { SimulatedDisk } from '../engine/platform/simulated-disk.js';
 import { deriveFoundingIdentity } from '../options/identity.js';
+import { OptionsError } from '../options/options-error.js';
+import { foundingRequirement } from '../start/authentication-requirement.js';
 import { type MemberHome, type OpenHome } from '../start/member-home.js';
 
 const mebibyte = 1024 * 1024;
@@ -13,6 +15,10 @@ const mebibyte = 1024 * 1024;
  * the store is the memory twin of LMDB. The engine runs as on any other disk, only without waiting.
  */
 export const openMemoryHome: OpenHome = (options, { logger, registry }): Promise<MemberHome> => {
+  if (options.backupDir !== '') {
+    const problem = 'an in-memory member cannot be backed up; set a data directory';
+    return Promise.reject(new OptionsError([{ subject: '--backup-dir', given: options.backupDir, problem }]));
+  }
   const clock = new NodeClock();
   const random = new NodeRandom();
   const disk = new SimulatedDisk({
@@ -42,7 +48,7 @@ export const openMemoryHome: OpenHome = (options, { logger, registry }): Promise
       },
     },
     membership: {
-      identity: { clusterId, memberId, clusterToken },
+      identity: { clusterId, memberId, clusterToken, ...foundingRequirement(options) },
       foundingMembers: members,
       others: new Map(),
     },

@@ -6,7 +6,7 @@ const decide = (
   host: string | undefined,
   origin?: string,
   isTls = false,
-  names: AccessRequest['names'] = 'own',
+  names: AccessRequest['names'] = 'containers',
 ): string => {
   const policy = new AccessPolicy({
     cors: [],
@@ -51,7 +51,6 @@ describe('AccessPolicy', () => {
   it('lets proxies and containers through under their names, and no page with them', () => {
     const container = 'host.docker.internal:2379';
     expect(decide({}, container, undefined, false, 'containers')).toBe('allowed -');
-    expect(decide({}, container)).toBe('wrong-host');
     expect(decide({}, 'config.example', undefined, false, 'containers')).toBe('wrong-host');
     expect(decide({}, 'config.example', undefined, false, 'any')).toBe('allowed -');
     expect(decide({}, 'evil.example', 'http://evil.example', false, 'any')).toBe('wrong-origin');
@@ -66,8 +65,9 @@ describe('AccessPolicy', () => {
     expect(decide({}, 'any.example', undefined, true)).toBe('allowed -');
   });
 
-  it('takes pages of this machine and of this member itself, and no others', () => {
-    expect(decide({}, 'localhost:2379', 'http://localhost:3000')).toBe('allowed http://localhost:3000');
+  it("accepts only this member's own pages, also on loopback", () => {
+    expect(decide({}, 'localhost:2379', 'http://localhost:2379')).toBe('allowed http://localhost:2379');
+    expect(decide({}, 'localhost:2379', 'http://localhost:3000')).toBe('wrong-origin');
     expect(decide({}, 'db.internal:2379', 'http://db.internal:2379')).toBe('allowed http://db.internal:2379');
     expect(decide({ isLoopbackOnly: false }, '10.0.0.7:2379', 'http://10.0.0.7:2379')).toBe(
       'allowed http://10.0.0.7:2379',
@@ -83,10 +83,11 @@ describe('AccessPolicy', () => {
     );
   });
 
-  it('takes exactly the listed origins once there is a list, and all with a star', () => {
+  it('accepts the listed origins in addition to its own, and all with a star', () => {
     const cors = ['https://app.example/'];
     expect(decide({ cors }, 'localhost', 'https://app.example')).toBe('allowed https://app.example');
     expect(decide({ cors }, 'localhost', 'http://localhost:3000')).toBe('wrong-origin');
+    expect(decide({ cors }, 'localhost', 'http://localhost')).toBe('allowed http://localhost');
     expect(decide({ cors: ['*'] }, 'localhost', 'http://evil.example')).toBe('allowed *');
   });
 });

@@ -1,7 +1,8 @@
+import { hostName, isCenterHost } from '@conclave/center/member';
 import { isAddress, isLoopback } from '../options/listen-url.js';
 
 export interface AccessRules {
-  /** The origins whose pages may call this member. Empty means the default rule, `*` means all. */
+  /** The origins whose pages may call this member, in addition to its own. `*` means all. */
   readonly cors: readonly string[];
   /** The host names in requests that are accepted. Empty means the default rule, `*` means all. */
   readonly hostWhitelist: readonly string[];
@@ -17,10 +18,10 @@ export interface AccessRequest {
   readonly origin: string | undefined;
   readonly isTls: boolean;
   /**
-   * The host names that are accepted on a loopback listener: only those of this member, also those that
-   * containers use for it, or any.
+   * The host names that are accepted on a loopback listener: those of this member and those that containers use
+   * for it, or any.
    */
-  readonly names: 'own' | 'containers' | 'any';
+  readonly names: 'containers' | 'any';
   /** True for probes and metrics scrapes, which the whitelist does not restrict. */
   readonly isProbe?: boolean;
 }
@@ -58,9 +59,14 @@ export class AccessPolicy {
     if (origin === undefined)
       return { kind: 'allowed', allowOrigin: this.origins.has('*') ? '*' : undefined };
     if (this.origins.has('*')) return { kind: 'allowed', allowOrigin: '*' };
-    const isAllowed =
-      this.origins.has(origin.toLowerCase()) || this.allowsOriginByDefault(origin, host, name);
+    const isAllowed = this.origins.has(origin.toLowerCase()) || this.isOwnOrigin(origin, host, name);
     return isAllowed ? { kind: 'allowed', allowOrigin: origin } : { kind: 'wrong-origin' };
+  }
+
+  /** The rule for the config center's paths. The center checks origins itself. */
+  allowsCenterHost(host: string | undefined, requiresLogin: boolean): boolean {
+    const { hostWhitelist: whitelist, ownHosts } = this.rules;
+    return isCenterHost(host, { whitelist, ownHosts, requiresLogin });
   }
 
   private allowsHost(name: string | undefined, names: AccessRequest['names'], isProbe: boolean): boolean {
@@ -70,33 +76,17 @@ export class AccessPolicy {
     if (this.hosts.has(name) || this.isOwn(name)) return true;
     if (this.hosts.size > 0 && !isProbe) return false;
     if (!this.rules.isLoopbackOnly || names === 'any' || isAddress(name)) return true;
-    return names === 'containers' && containerNames.test(name);
+    return containerNames.test(name);
   }
 
   private isOwn(name: string): boolean {
     return isLoopback(name) || this.ownHosts.has(name);
   }
 
-  /**
-   * The default rule without `--cors`. It allows pages of this machine, and pages that this member itself has
-   * served under a name that is certainly its own.
-   */
-  private allowsOriginByDefault(origin: string, host: string | undefined, name: string | undefined): boolean {
-    if (this.origins.size > 0) return false;
+  /** True for a page that this member itself has served, under a name that is certainly its own. */
+  private isOwnOrigin(origin: string, host: string | undefined, name: string | undefined): boolean {
     const authority = /^https?:\/\/([^/]+)$/i.exec(origin)?.[1]?.toLowerCase();
-    const originName = hostName(authority);
-    if (authority === undefined || originName === undefined) return false;
-    if (isLoopback(originName)) return true;
-    const isSame = authority === host?.toLowerCase();
-    return (
-      isSame && name !== undefined && (isAddress(name) || this.ownHosts.has(name) || this.hosts.has(name))
-    );
+    if (name === undefined || authority !== host?.toLowerCase()) return false;
+    return isAddress(name) || this.isOwn(name) || this.hosts.has(name);
   }
-}
-
-/** The name in a Host header, without port and brackets, in lower case. */
-function hostName(host: string | undefined): string | undefined {
-  if (host === undefined || host === '') return undefined;
-  const bracketed = /^\[([^\]]*)\](?::\d+)?$/.exec(host);
-  return (bracketed?.[1] ?? host.replace(/:\d*$/, '')).toLowerCase();
 }

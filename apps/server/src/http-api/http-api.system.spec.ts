@@ -10,7 +10,7 @@ import { sendWatch } from './testing/memory-methods.js';
 let harness: HttpHarness;
 
 beforeEach(async () => {
-  harness = await startHttpHarness();
+  harness = await startHttpHarness({ cors: ['http://localhost:3000'] });
   await harness.install();
 });
 
@@ -331,6 +331,7 @@ describe('web pages', () => {
   it('refuses foreign host names and origins on loopback and answers preflights of known ones', async () => {
     expect((await raw('/version', { host: 'evil.example:2379' })).status).toBe(421);
     expect((await raw('/version', { origin: 'http://evil.example' })).status).toBe(403);
+    expect((await raw('/version', { origin: 'http://localhost:3001' })).status).toBe(403);
     const local = await raw('/version', { origin: 'http://localhost:3000' });
     expect([local.status, local.headers['access-control-allow-origin']]).toEqual([
       200,

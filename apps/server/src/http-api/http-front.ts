@@ -7,6 +7,7 @@ import {
   type ServerResponse,
 } from 'node:http';
 import { type Duplex } from 'node:stream';
+import { misdirectedStatus, unknownHostFailure } from '@conclave/center/member';
 import { GrpcStatus } from '@conclave/protocol';
 import { type AccessPolicy, type AccessRequest } from './access-policy.js';
 import { type HttpFailure, sendFailure } from './http-error.js';
@@ -31,6 +32,8 @@ const corsHeaders = {
 /** Another application that answers some of the paths. It has its own rules for pages of other origins. */
 export interface HttpDelegate {
   isMeant(url: string | undefined): boolean;
+  /** False while it serves anonymous callers. */
+  requiresLogin(): boolean;
   forward(request: IncomingMessage, response: ServerResponse): void;
   /** Handles a WebSocket at one of its paths. */
   upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): void;
@@ -172,16 +175,14 @@ export class HttpFront {
   }
 
   private upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): void {
-    const { host, upgrade } = request.headers;
+    const { upgrade } = request.headers;
     this.idle.delete(socket);
     const isMeant = this.handler?.isMeant(request.url) === true && !this.metricsOnly.has(socket);
     if (!isMeant || upgrade?.toLowerCase() !== 'websocket') {
       ignoreUpgrade(this.httpServer, request, socket, head);
       return;
     }
-    const isTls = 'encrypted' in socket && socket.encrypted === true;
-    const isOurs = this.policy.decide({ host, origin: undefined, isTls, names: 'own' }).kind === 'allowed';
-    if (isOurs) this.handler?.upgrade(request, socket, head);
+    if (this.allowsDelegatedHost(request)) this.handler?.upgrade(request, socket, head);
     else socket.end('HTTP/1.1 421 Misdirected Request\r\nconnection: close\r\n\r\n');
   }
 
@@ -189,24 +190,24 @@ export class HttpFront {
    * Checks host and origin, answers preflight requests, and restricts the metrics listeners to their paths.
    */
   private admit(request: IncomingMessage, response: ServerResponse): boolean {
-    const isTls = 'encrypted' in request.socket && request.socket.encrypted === true;
     const { host, origin } = request.headers;
-    const isDelegated = this.handler?.isMeant(request.url) === true && !this.metricsOnly.has(request.socket);
-    const names = namesFor(request, isDelegated);
-    const isProbe = hasMetricsPath(request);
+    if (this.handler?.isMeant(request.url) === true && !this.metricsOnly.has(request.socket)) {
+      if (this.allowsDelegatedHost(request)) this.handler.forward(request, response);
+      else {
+        response.writeHead(misdirectedStatus, { 'content-type': 'application/json' });
+        response.end(JSON.stringify(unknownHostFailure(host)));
+      }
+      return false;
+    }
     const decision = this.policy.decide({
       host,
-      origin: isDelegated ? undefined : origin,
-      isTls,
-      names,
-      isProbe,
+      origin,
+      isTls: isEncrypted(request),
+      names: namesFor(request),
+      isProbe: hasMetricsPath(request),
     });
     if (decision.kind !== 'allowed') {
       sendFailure(response, refusal(decision.kind, host, origin));
-      return false;
-    }
-    if (isDelegated) {
-      this.handler?.forward(request, response);
       return false;
     }
     // The JSON API accepts any content type, because `curl -d` sends a wrong one by default.
@@ -217,6 +218,12 @@ export class HttpFront {
       return false;
     }
     return this.admitPath(request, response);
+  }
+
+  /** With TLS, the certificate proves the name. */
+  private allowsDelegatedHost(request: IncomingMessage): boolean {
+    const requiresLogin = this.handler?.requiresLogin() === true;
+    return isEncrypted(request) || this.policy.allowsCenterHost(request.headers.host, requiresLogin);
   }
 
   private setCorsHeaders(response: ServerResponse, allowOrigin: string | undefined): void {
@@ -233,6 +240,10 @@ export class HttpFront {
   }
 }
 
+function isEncrypted({ socket }: IncomingMessage): boolean {
+  return 'encrypted' in socket && socket.encrypted === true;
+}
+
 function hasMetricsPath({ url }: IncomingMessage): boolean {
   return metricsPaths.test(url?.split('?', 1)[0] ?? '/');
 }
@@ -240,14 +251,10 @@ function hasMetricsPath({ url }: IncomingMessage): boolean {
 /**
  * Chooses which host names a request may have. A proxy on this machine forwards its own name. A page whose
  * name an attacker's DNS points here looks the same. Browsers send `Origin` with everything but reads, and
- * the origin is checked. So the name matters for reads, and where pages of the same name are trusted.
+ * the origin is checked. So the name matters only for reads.
  */
-function namesFor(
-  { method, url = '/', headers }: IncomingMessage,
-  isDelegated: boolean,
-): AccessRequest['names'] {
+function namesFor({ method, url = '/' }: IncomingMessage): AccessRequest['names'] {
   const isReading = method === 'GET' || method === 'HEAD';
-  if (isDelegated) return isReading || headers.origin !== undefined ? 'own' : 'any';
   // The health of a member is no secret, so those paths accept any name.
   return isReading && !/^\/(?:health|livez|readyz|$)/.test(url) ? 'containers' : 'any';
 }
@@ -259,6 +266,6 @@ function refusal(kind: 'wrong-host' | 'wrong-origin', host = '', origin = ''): H
   return {
     code,
     message: `host "${host}" is not one of this member's names; see --host-whitelist`,
-    httpStatus: 421,
+    httpStatus: misdirectedStatus,
   };
 }

@@ -68,6 +68,10 @@ export class MemberMonitor implements ClusterSource {
   masterKeys: (() => Promise<readonly string[]>) | undefined;
   /** Returns the number of this member's client connections. */
   connections: (() => number) | undefined;
+  /** See {@link MemberReport.isOpen}. */
+  isOpen: () => boolean = () => false;
+  /** See {@link MemberReport.hasKeyringOnDataDisk}. */
+  hasKeyringOnDataDisk: () => boolean = () => false;
   /** The time of the first sample without a connection, by member id. */
   private readonly disconnectedAt = new Map<string, number>();
   private readonly startedAt: number;
@@ -246,6 +250,8 @@ export class MemberMonitor implements ClusterSource {
       ...(leader === 0n ? {} : { leaderId: leader.toString(16) }),
       ...(outOfService === undefined ? {} : { outOfService }),
       ...(state.damageText?.() === undefined ? {} : { isDamaged: true }),
+      ...(this.isOpen() ? { isOpen: true } : {}),
+      ...(this.hasKeyringOnDataDisk() ? { hasKeyringOnDataDisk: true } : {}),
       commitIndex: registry.total('etcd_server_proposals_committed_total'),
       appliedIndex: registry.total('etcd_server_proposals_applied_total'),
       databaseBytes: databaseBytes(registry),

@@ -3,6 +3,8 @@ import { parseDuration } from './duration.js';
 /** When the history is compacted automatically. */
 export type AutoCompactionSetting =
   | { readonly mode: 'off' }
+  /** Keeps all history until the store is nearly full. */
+  | { readonly mode: 'when-full' }
   /** Keeps all history that is younger than this. */
   | { readonly mode: 'periodic'; readonly retentionMs: number }
   /** Keeps this number of the newest revisions. */
@@ -20,6 +22,7 @@ export function parseAutoCompaction(
   mode: 'periodic' | 'revision',
   text: string,
 ): AutoCompactionSetting | string {
+  if (text === '') return { mode: 'when-full' };
   const isNumber = /^\d{1,15}$/.test(text);
   if (mode === 'revision') {
     if (!isNumber) return 'must be a non-negative integer in revision mode';

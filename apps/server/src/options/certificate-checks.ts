@@ -39,8 +39,34 @@ export function checkCertificates(check: Check): void {
     if (path !== '' && check.disk.readText(path) === undefined)
       check.refuse(option, path, 'the file cannot be read');
   }
+  checkTlsIsUsed(check);
   checkOptionalCertificates(check);
   checkVersions(check);
+}
+
+/** Rejects TLS settings that protect no listener, because the operator relies on them to keep clients out. */
+function checkTlsIsUsed(check: Check): void {
+  const { options } = check;
+  const sides = [
+    {
+      settings: ['trustedCaFile', 'certFile', 'autoTls'],
+      urls: [...options.listenClientUrls, ...options.listenClientHttpUrls, ...options.listenMetricsUrls],
+      remedy: 'use https:// in --listen-client-urls, with --cert-file and --key-file',
+    },
+    {
+      settings: ['peerTrustedCaFile', 'peerCertFile'],
+      // Behind a proxy that terminates TLS, members still use the certificates to dial each other.
+      urls: [...options.listenPeerUrls, ...options.initialAdvertisePeerUrls],
+      remedy: 'use https:// in --listen-peer-urls, with --peer-cert-file and --peer-key-file',
+    },
+  ] as const;
+  for (const { settings, urls, remedy } of sides) {
+    const unused = settings.find((setting) => Boolean(options[setting]));
+    if (unused !== undefined && !urls.some(({ scheme }) => scheme === 'https'))
+      check.refuse(unused, undefined, `has no effect without TLS; ${remedy}, or remove the setting`);
+  }
+  if (options.peerTrustedCaFile !== '' && options.peerCertFile === '')
+    check.require('peerCertFile', 'peerTrustedCaFile');
 }
 
 function checkOptionalCertificates(check: Check): void {

@@ -27,11 +27,11 @@ it.each([
   expect(read(argv, { ...hourly, ...env }, file)).toEqual([expected, []]);
 });
 
-it('warns when no retention applies', () => {
-  const warned = [{ mode: 'off' }, [expect.stringContaining('Set --auto-compaction-retention')]];
-  expect(read([], {})).toEqual(warned);
-  expect(read([], { CONCLAVE_DEFAULT_AUTO_COMPACTION_RETENTION: '' })).toEqual(warned);
-  expect(read(['--auto-compaction-mode=revision'], hourly)).toEqual(warned);
+it('compacts only a nearly full store when no retention applies', () => {
+  const whenFull = [{ mode: 'when-full' }, []];
+  expect(read([], {})).toEqual(whenFull);
+  expect(read([], { CONCLAVE_DEFAULT_AUTO_COMPACTION_RETENTION: '' })).toEqual(whenFull);
+  expect(read(['--auto-compaction-mode=revision'], hourly)).toEqual(whenFull);
 });
 
 it('names the variable when its value is invalid', () => {

@@ -1,6 +1,7 @@
 import { defaultRetentionVariable } from './default-retention.js';
 import { etcdOnlyFlag } from './etcd-only.js';
 import { environmentSuffix, flagTable, knownFlags, type OptionName, optionNames } from './flag-table.js';
+import { securityFlags } from './flags/security.js';
 import { emptySource, type Given, type Source } from './given.js';
 import { nearest } from '@conclave/config-model';
 
@@ -10,13 +11,13 @@ const prefixes = ['CONCLAVE_', 'ETCD_'] as const;
 
 /**
  * Reads `CONCLAVE_<FLAG>` and `ETCD_<FLAG>`. An empty variable counts as absent. Both may be set if they are
- * equal. Other variables with these prefixes are only noted, because orchestrators and the command line
- * client put their own into the same environment.
+ * equal. A variable that resembles a flag is an error. Others with these prefixes are only noted, because
+ * orchestrators and other programs put their own into the same environment.
  */
 export function readEnvironment(env: Environment): Source {
   const source = emptySource();
   for (const option of optionNames) readOption(option, env, source);
-  for (const name of Object.keys(env)) noteUnknown(name, env[name], source);
+  for (const name of Object.keys(env)) checkOther(name, env[name], source);
   return source;
 }
 
@@ -60,18 +61,35 @@ const otherVariables: ReadonlySet<string> = new Set([
   ...['ENDPOINTS', 'USER', 'PASSWORD', 'TOKEN', 'CACERT', 'CERT', 'KEY'].map((name) => `CONCLAVE_${name}`),
 ]);
 
-function noteUnknown(name: string, text: string | undefined, source: Source): void {
+/** The variables that Kubernetes sets in every container for each Service of its namespace. */
+function isServiceLink(name: string, text: string): boolean {
+  if (name.endsWith('_PORT') && text.includes('://')) return true;
+  return /_(?:SERVICE_HOST|SERVICE_PORT(?:_\w+)?|PORT_\d+_(?:TCP|UDP|SCTP)(?:_[A-Z]+)?)$/.test(name);
+}
+
+/** The flag that a name misspells, or the security flag that it extends, as `require-authentication` does. */
+function intendedFlag(name: string): string | undefined {
+  return (
+    nearest(name, knownFlags) ?? Object.values(securityFlags).find(({ flag }) => name.startsWith(flag))?.flag
+  );
+}
+
+function checkOther(name: string, text: string | undefined, source: Source): void {
   const prefix = prefixes.find((candidate) => name.startsWith(candidate));
   if (prefix === undefined || text === undefined || text === '') return;
   const suffix = name.slice(prefix.length);
-  if (knownVariables.has(suffix) || otherVariables.has(name)) return;
+  if (knownVariables.has(suffix) || otherVariables.has(name) || isServiceLink(name, text)) return;
   const flag = suffix.toLowerCase().replaceAll('_', '-');
   const etcdOnly = etcdOnlyFlag(flag);
   if (etcdOnly !== undefined) {
     source.givenToEtcd.set(flag, { flag: etcdOnly, subject: name, text });
     return;
   }
-  const near = nearest(flag, knownFlags);
-  const hint = near === undefined ? '' : `; did you mean ${prefix}${environmentSuffix(near)}?`;
-  source.notices.push({ level: 'warn', text: `unrecognized environment variable ${name} is ignored${hint}` });
+  const intended = intendedFlag(flag);
+  if (intended === undefined) {
+    source.notices.push({ level: 'warn', text: `unrecognized environment variable ${name} is ignored` });
+    return;
+  }
+  const problem = `unknown variable; rename it to ${prefix}${environmentSuffix(intended)}, or unset it`;
+  source.mistakes.push({ subject: name, given: undefined, problem });
 }

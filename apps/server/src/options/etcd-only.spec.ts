@@ -13,10 +13,9 @@ interface Answer {
 
 function read(argv: readonly string[], env: Environment = {}, file?: string): Answer {
   const disk = { readText: () => file, holdsMember: () => false };
-  const withRetention = { CONCLAVE_DEFAULT_AUTO_COMPACTION_RETENTION: '1h', ...env };
   try {
     return {
-      notices: readOptions({ argv, env: withRetention, disk }).notices.map(({ text }) => text),
+      notices: readOptions({ argv, env, disk }).notices.map(({ text }) => text),
       mistakes: [],
     };
   } catch (error) {

@@ -11,6 +11,13 @@ export function exposedUrls(
   );
 }
 
+/** True if other machines reach a client port without a certificate, so that only a login keeps them out. */
+export function hasOpenClientPort({ listenClientUrls, listenClientHttpUrls, tls }: ServerOptions): boolean {
+  return [...listenClientUrls, ...listenClientHttpUrls].some(
+    ({ scheme, host }) => !isLoopback(host) && (scheme === 'http' || tls?.clientCertAuth !== true),
+  );
+}
+
 /** The URLs at which other machines reach the peer port without a certificate. */
 export function openPeerUrls({
   listenPeerUrls,
@@ -29,27 +36,9 @@ export function exposureNotices(options: ServerOptions): Notice[] {
   if (exposed.length > 0) {
     const urls = exposed.map(({ text }) => text).join(', ');
     warn(
-      `INSECURE: ${urls} can be reached from other machines without TLS: traffic is unencrypted, ` +
-        'and every client has full access unless authentication is enabled. Set --cert-file, ' +
-        '--key-file and --trusted-ca-file with https:// URLs, or listen on localhost only.',
+      `INSECURE: ${urls} can be reached from other machines without TLS, so passwords and data travel ` +
+        'unencrypted. Set --cert-file and --key-file with https:// URLs, or listen on localhost only.',
     );
-  } else if (options.clientCertOptional) {
-    if (!options.requireAuth)
-      warn(
-        'client certificates are optional: ' +
-          'every client has full access unless authentication is enabled. Set --require-auth.',
-      );
-  } else if (options.tls?.clientCertAuth === false) {
-    warn(
-      'client certificates are not required: ' +
-        'every client has full access unless authentication is enabled. Set --trusted-ca-file.',
-    );
-  }
-  warnOfUnusedAuthorities(options, warn);
-  if (options.tls !== undefined) {
-    for (const url of options.listenClientUrls.filter(({ scheme }) => scheme === 'http')) {
-      warn(`--cert-file and --key-file are not used for ${url.text}, whose scheme is http`);
-    }
   }
   warnOfPeers(options, warn);
   if (options.maxRequestBytes > 10_485_760)
@@ -61,19 +50,6 @@ export function exposureNotices(options: ServerOptions): Notice[] {
     warn(`--advertise-client-urls contains ${url.text}, which other machines cannot reach`);
   }
   return notices;
-}
-
-/**
- * Warns of authorities without TLS. The user expects them to keep others out, but without TLS they have no
- * effect.
- */
-function warnOfUnusedAuthorities(options: ServerOptions, warn: (text: string) => void): void {
-  if (options.trustedCaFile !== '' && options.tls === undefined) {
-    warn('--trusted-ca-file has no effect: TLS requires --cert-file and --key-file');
-  }
-  if (options.peerTrustedCaFile !== '' && options.peerTls === undefined) {
-    warn('--peer-trusted-ca-file has no effect: peer TLS requires --peer-cert-file and --peer-key-file');
-  }
 }
 
 /** Warns of an unprotected peer port. A program that poses as a member there can change everything. */

@@ -93,10 +93,10 @@ describe('readOptions', () => {
     expect([...options.initialMembers]).toEqual([['default', ['http://localhost:2380']]]);
     expect([options.quotaBytes, options.autoCompaction, options.tls]).toEqual([
       2 * 1024 ** 3,
-      { mode: 'off' },
+      { mode: 'when-full' },
       undefined,
     ]);
-    expect(notices.map(({ text }) => text)).toEqual([expect.stringMatching(/^auto-compaction is disabled/)]);
+    expect(notices).toEqual([]);
   });
 
   it('takes every form of a flag', () => {
@@ -134,9 +134,38 @@ describe('readOptions', () => {
     expect(mistakesOf([], { ETCD_NAME: 'a', CONCLAVE_NAME: 'b' })).toEqual([
       'ETCD_NAME: conflicts with CONCLAVE_NAME, which is "b"; unset one or set both to the same value',
     ]);
-    expect(read([], { ETCD_NAMME: 'x' }).notices[0]?.text).toBe(
-      'unrecognized environment variable ETCD_NAMME is ignored; did you mean ETCD_NAME?',
-    );
+    expect(mistakesOf(['--require-auth=false'], { CONCLAVE_REQUIRE_AUTH: 'true' })).toEqual([
+      'CONCLAVE_REQUIRE_AUTH: conflicts with --require-auth, which is "false"; remove one of them',
+    ]);
+  });
+
+  it.each([
+    ['ETCD_NAMME', 'ETCD_NAME'],
+    ['CONCLAVE_REQUIRED_AUTH', 'CONCLAVE_REQUIRE_AUTH'],
+    ['CONCLAVE_REQUIRE_AUTHENTICATION', 'CONCLAVE_REQUIRE_AUTH'],
+    ['CONCLAVE_TRUSTED_CAFILE', 'CONCLAVE_TRUSTED_CA_FILE'],
+  ])('rejects the misspelled variable %s', (name, intended) => {
+    expect(mistakesOf([], { [name]: 'x' })).toEqual([
+      `${name}: unknown variable; rename it to ${intended}, or unset it`,
+    ]);
+  });
+
+  it("accepts Kubernetes' variables silently, and notes those of other programs", () => {
+    const address = 'tcp://10.0.0.1:2379';
+    const serviceLinks = {
+      CONCLAVE_SERVICE_HOST: '10.0.0.1',
+      CONCLAVE_SERVICE_PORT: '2379',
+      CONCLAVE_SERVICE_PORT_CLIENT: '2379',
+      CONCLAVE_PORT: address,
+      CONCLAVE_CENTER_PORT: address,
+      ETCD_PORT_2379_TCP: address,
+      ETCD_PORT_2379_TCP_ADDR: '10.0.0.1',
+    };
+    expect(read([], serviceLinks).notices).toEqual([]);
+    expect(read(['--config-file=c'], serviceLinks, disk({ c: 'name: a' })).notices).toEqual([]);
+    expect(read([], { ETCD_VERSION: '3.6' }).notices).toEqual([
+      { level: 'warn', text: 'unrecognized environment variable ETCD_VERSION is ignored' },
+    ]);
   });
 
   it('reports all mistakes at once, each with value, range and default', () => {
@@ -203,6 +232,11 @@ describe('readOptions', () => {
       [['--initial-cluster=nonsense'], /does not have the form name=/],
       [['--cert-file=cert.pem'], /key-file: required with --cert-file/],
       [['--cert-file=cert.pem', '--key-file=missing.pem'], /key-file: the file cannot be read/],
+      [['--trusted-ca-file=ca.pem'], /--trusted-ca-file: has no effect without TLS; use https/],
+      [['--cert-file=cert.pem', '--key-file=key.pem'], /--cert-file: has no effect without TLS/],
+      [['--auto-tls'], /--auto-tls: has no effect without TLS/],
+      [['--peer-trusted-ca-file=ca.pem'], /--peer-trusted-ca-file: has no effect without TLS/],
+      [['--backup-interval=5m'], /--backup-dir: required with --backup-interval/],
       [['--client-cert-auth'], /trusted-ca-file: required/],
       [['--peer-cert-allowed-cn=a'], /peer-trusted-ca-file: required with --peer-cert-allowed-cn/],
       [['--client-crl-file=ca.pem'], /cert-file: required with --client-crl-file/],
@@ -292,9 +326,6 @@ describe('readOptions', () => {
       '--advertise-client-urls=https://10.0.0.1:2379',
     ];
     expect(texts(secure)).not.toMatch(/INSECURE/);
-    expect(texts(secure)).toMatch(/certificates are not required.* Set --trusted-ca-file/);
-    expect(texts([...secure, '--trusted-ca-file=ca.pem'])).not.toMatch(/certificates are not required/);
-    expect(texts(['--trusted-ca-file=ca.pem'])).toMatch(/--trusted-ca-file has no effect/);
   });
 
   it('never fails otherwise than with an OptionsError', async () => {
@@ -333,16 +364,17 @@ describe('configuration files', () => {
   const file = (content: unknown): OptionsDisk =>
     disk({ 'c.json': typeof content === 'string' ? content : JSON.stringify(content) });
 
-  it("reads etcd's keys as JSON, and ignores flags and environment", () => {
+  it("reads etcd's keys as JSON", () => {
     const content = {
       name: 'infra1',
       'heartbeat-interval': 50,
       'grpc-keepalive-min-time': 5_000_000_000,
       'log-outputs': ['stderr', 'a.log'],
       'strict-reconfig-check': true,
+      'listen-metrics-urls': 'https://127.0.0.1:2381',
       'client-transport-security': { 'cert-file': 'cert.pem', 'key-file': 'key.pem' },
     };
-    const { options, notices } = read(['--config-file=c.json', '--name=other'], {}, file(content));
+    const { options } = read(['--config-file=c.json'], {}, file(content));
     expect([
       options.name,
       options.heartbeatInterval,
@@ -350,7 +382,18 @@ describe('configuration files', () => {
       options.logOutputs,
       options.certFile,
     ]).toEqual(['infra1', 50, 5_000, ['stderr', 'a.log'], 'cert.pem']);
-    expect(notices.map(({ text }) => text)).toContain('--name is ignored because --config-file is set');
+  });
+
+  it('rejects a flag or variable that differs from the file', () => {
+    const mistakes = (flags: readonly string[], env: Environment = {}): string[] =>
+      mistakesOf(['--config-file=c.json', ...flags], env, file({ name: 'a' }));
+    const problem =
+      'cannot be combined with --config-file; set "require-auth" in c.json instead, or remove it';
+    expect(mistakes(['--require-auth'])).toEqual([`--require-auth: ${problem}`]);
+    expect(mistakes([], { ETCD_REQUIRE_AUTH: 'true' })).toEqual([`ETCD_REQUIRE_AUTH: ${problem}`]);
+    expect(mistakes(['--name=b'])).toHaveLength(1);
+    expect(mistakes(['--peer-auto-tls'])).toHaveLength(1);
+    expect(mistakes(['--name=a'], { ETCD_NAME: 'a' })).toEqual([]);
   });
 
   it('accepts the recovery flags next to a file, but not their variables', () => {
@@ -360,7 +403,10 @@ describe('configuration files', () => {
     expect(options).toMatchObject({ forceNewCluster: true, bumpRevision: 7, restoreGrace: 2_000 });
     expect(notices.filter(({ text }) => text.includes('ignored'))).toEqual([]);
     const env = { ETCD_FORCE_NEW_CLUSTER: 'true', CONCLAVE_RECOVER_MEMBER: 'a' };
-    expect(read(['--config-file=c.json'], env, content).options.forceNewCluster).toBe(false);
+    expect(mistakesOf(['--config-file=c.json'], env, content)).toEqual([
+      expect.stringContaining('pass --recover-member on the command line'),
+      expect.stringContaining('pass --force-new-cluster on the command line'),
+    ]);
   });
 
   it("reads etcd's YAML, with comments and keys that are left empty", () => {
@@ -369,7 +415,7 @@ describe('configuration files', () => {
       "name: 'infra1'",
       'wal-dir:',
       'heartbeat-interval: 50  # milliseconds',
-      'listen-client-urls: http://127.0.0.1:2379,http://127.0.0.1:4001',
+      'listen-client-urls: http://127.0.0.1:2379,https://127.0.0.1:4001',
       'advertise-client-urls: http://127.0.0.1:2379',
       'log-outputs: [stderr, a.log]',
       'client-transport-security:',

@@ -6,10 +6,11 @@ import { ownCertificateFiles } from './own-certificate-files.js';
 import { judgeEtcdOnly } from './etcd-only.js';
 import { type Environment, readEnvironment } from './environment.js';
 import { flagTable, type OptionName, type OptionValues } from './flag-table.js';
+import { securityFlags } from './flags/security.js';
 import { emptySource, type Given, mistakeAbout, type Notice, parseGiven, type Source } from './given.js';
 import { type InitialCluster, parseInitialCluster } from './initial-cluster.js';
 import { movePorts } from './moved-ports.js';
-import { OptionsError } from './options-error.js';
+import { type Mistake, OptionsError } from './options-error.js';
 import { deriveRecovery, recoveryOptions } from './recovery.js';
 import { exposureNotices } from './exposure.js';
 import { findMistakes } from './validation.js';
@@ -79,15 +80,15 @@ const defaultQuotaBytes = 2 * 1024 ** 3;
 
 /**
  * Reads all options. The command line takes precedence over the environment, which takes precedence over the
- * defaults. `CONCLAVE_X` and `ETCD_X` must be equal when both are set. With `--config-file` only the file
- * and the recovery flags count.
+ * defaults. `CONCLAVE_X` and `ETCD_X` must be equal when both are set. With `--config-file`, only the recovery
+ * flags may differ from the file.
  *
  * @throws OptionsError with all mistakes, if there are any.
  */
 export function readOptions(input: OptionsInput): ParsedOptions {
   const source = mergeSources(input);
   movePorts(source.given);
-  const retentionNotices = applyDefaultRetention(source, input.env[defaultRetentionVariable]);
+  applyDefaultRetention(source, input.env[defaultRetentionVariable]);
   const values = parseGiven(source.given, source.mistakes);
   const options = deriveOptions(values, source);
   const etcdOnly = judgeEtcdOnly(source.givenToEtcd.values());
@@ -103,7 +104,6 @@ export function readOptions(input: OptionsInput): ParsedOptions {
       ...withoutEffect(source.given),
       ...etcdOnly.notices,
       ...exposureNotices(options),
-      ...retentionNotices,
     ],
   };
 }
@@ -133,17 +133,23 @@ function mergeSources({ argv, env, disk }: OptionsInput): Source {
     merged.notices.push(...source.notices);
     for (const [option, given] of source.given) {
       const shadowed = merged.given.get(option);
-      if (shadowed !== undefined && shadowed.text !== given.text) {
-        merged.notices.push({
-          level: 'warn',
-          text: `${shadowed.subject} is ignored because ${given.subject} is set`,
-        });
-      }
+      if (shadowed !== undefined && shadowed.text !== given.text) reportShadowed(shadowed, given, merged);
       merged.given.set(option, given);
     }
     for (const [name, given] of source.givenToEtcd) merged.givenToEtcd.set(name, given);
   }
   return merged;
+}
+
+/** A flag overrides its variable, unless that would drop a security setting. */
+function reportShadowed(variable: Given, flag: Given, source: Source): void {
+  if (variable.option in securityFlags) {
+    const problem = `conflicts with ${flag.subject}, which is "${flag.text}"; remove one of them`;
+    source.mistakes.push({ subject: variable.subject, given: variable.text, problem });
+  } else {
+    const text = `${variable.subject} is ignored because ${flag.subject} is set`;
+    source.notices.push({ level: 'warn', text });
+  }
 }
 
 function onlyFile(file: Given, fromArguments: Source, fromEnvironment: Source, disk: OptionsDisk): Source {
@@ -156,13 +162,24 @@ function onlyFile(file: Given, fromArguments: Source, fromEnvironment: Source, d
     source.mistakes.push(...other.mistakes);
     for (const given of other.given.values()) {
       if (given.option === 'configFile') continue;
-      const text = `${given.subject} is ignored because ${file.subject} is set`;
       if (other === fromArguments && recoveryOptions.has(given.option)) source.given.set(given.option, given);
-      else source.notices.push({ level: 'warn', text });
+      else if (source.given.get(given.option)?.text !== given.text)
+        source.mistakes.push(nextToFile(given, file));
     }
+    for (const [name, given] of other.givenToEtcd)
+      if (!source.givenToEtcd.has(name)) source.givenToEtcd.set(name, given);
   }
   source.given.set('configFile', file);
   return source;
+}
+
+/** The value is not quoted, because it can contain a password. */
+function nextToFile({ option, subject }: Given, file: Given): Mistake {
+  const { flag } = flagTable[option];
+  const remedy = recoveryOptions.has(option)
+    ? `pass --${flag} on the command line instead`
+    : `set "${flag}" in ${file.text} instead, or remove it`;
+  return { subject, given: undefined, problem: `cannot be combined with ${file.subject}; ${remedy}` };
 }
 
 function deriveOptions(values: OptionValues, source: Source): ServerOptions {

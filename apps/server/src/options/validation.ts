@@ -1,6 +1,7 @@
 import { checkCertificates } from './certificate-checks.js';
 import { Check } from './check.js';
 import { formatDuration } from './duration.js';
+import { hasOpenClientPort } from './exposure.js';
 import { flagTable, type OptionName } from './flag-table.js';
 import { sameUrls, sharedUrls } from './initial-cluster.js';
 import { boundAddress, type HostUrl, isAddress } from './listen-url.js';
@@ -25,9 +26,11 @@ export function findMistakes(
   checkCertificates(check);
   checkHttpsUrls(check);
   checkLogs(check);
+  checkBackups(check);
   if (!disk.holdsMember(options.dataDir)) {
     checkInitialCluster(check);
     checkFounders(check);
+    checkFirstAdministrator(check);
   }
   return check.mistakes;
 }
@@ -127,6 +130,28 @@ function checkLogs(check: Check): void {
       'the systemd journal is not supported as an output; use stderr, which the journal collects',
     );
   }
+}
+
+/** An operator who changes the schedule expects backups. */
+function checkBackups(check: Check): void {
+  if (check.options.backupDir !== '') return;
+  for (const option of ['backupInterval', 'backupKeep'] as const) {
+    const flag = flagTable[option];
+    if (check.options[option] !== flag.parse(flag.defaultText)) check.require('backupDir', option);
+  }
+}
+
+/** Only a config center can create the first administrator, so without one the default would deny every client forever. */
+function checkFirstAdministrator(check: Check): void {
+  const { options } = check;
+  const isFounding = options.initialClusterState === 'new';
+  if (!isFounding || options.requireAuth !== undefined || options.center === 'on') return;
+  if (!hasOpenClientPort(options)) return;
+  const problem =
+    'a new cluster beyond loopback requires authentication, and only a config center can create its first ' +
+    'administrator; set --center=on, or --require-auth if another member runs a config center, or ' +
+    '--require-auth=false to allow anonymous clients';
+  check.mistakes.push({ subject: '--center', given: 'off', problem });
 }
 
 function checkInitialCluster(check: Check): void {

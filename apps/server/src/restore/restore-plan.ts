@@ -90,7 +90,7 @@ function membersOf({ name, initialCluster, initialAdvertisePeerUrls }: RestoreFl
 
 function revisionOf({ exact, bumpRevision = '', markCompacted }: RestoreFlags): RestorePlan['revision'] {
   // 0 is etcdutl's default.
-  const bump = bumpRevision === '0' ? undefined : parsed(clusteringFlags.bumpRevision, bumpRevision);
+  const bump = parsed(clusteringFlags.bumpRevision, bumpRevision) || undefined;
   if (exact !== true) return bump ?? 'time';
   if (bump === undefined && markCompacted !== true) return 'exact';
   throw new RestoreUsageError(

@@ -4,6 +4,7 @@ import { minLeaseTtlSeconds } from '../engine/lease/lessor.js';
 import { type AutoCompactionSetting } from '../options/auto-compaction.js';
 import { type ServerOptions } from '../options/server-options.js';
 import { centerChanges } from '../restore/center-changes.js';
+import { authenticationRequirement } from './authentication-requirement.js';
 import { memberDirectory } from './member-directory.js';
 import { type StartingMembership } from './membership.js';
 
@@ -23,7 +24,7 @@ export function engineOptionsOf(
     memberId: identity.memberId,
     foundingMembers,
     forcesNewCluster: options.forceNewCluster,
-    forcedBump: options.bumpRevision,
+    forcedBump: options.bumpRevision === 0 ? undefined : (options.bumpRevision ?? 'time'),
     adoptsPeerUrls: options.hasExplicitPeerUrls,
     quarantineFile: `${memberDirectory(options.dataDir)}/quarantine`,
     restore: { graceMs: options.restoreGrace, changes: centerChanges },
@@ -40,7 +41,7 @@ export function engineOptionsOf(
     },
     promotesLearners: options.promoteLearners,
     promotionFile: `${memberDirectory(options.dataDir)}/promotion.json`,
-    requiresAuth: options.requireAuth,
+    requiresAuth: authenticationRequirement(options, identity) === 'required',
     autoCompaction: {
       ...compactionOf(options.autoCompaction),
       sampleFile: `${memberDirectory(options.dataDir)}/compaction.json`,
@@ -57,6 +58,8 @@ function compactionOf(compaction: AutoCompactionSetting): AutoCompactionOptions 
   switch (compaction.mode) {
     case 'off':
       return { mode: 'periodic', retention: 0 };
+    case 'when-full':
+      return { mode: 'periodic', retention: 0, compactsWhenFull: true };
     case 'periodic':
       return { mode: 'periodic', retention: compaction.retentionMs };
     case 'revision':

@@ -22,6 +22,8 @@ export interface StoredIdentity {
    * lacks them.
    */
   readonly formerPeerUrls?: readonly string[];
+  /** Present if the member founded its cluster beyond loopback, until a start with `--require-auth=false`. */
+  readonly requiresAuth?: true;
 }
 
 /** The data directory belongs to another member, or its owner is unknown. Nothing in it may be changed. */
@@ -44,7 +46,15 @@ const damageRemedy =
 export function readIdentity(directory: string): StoredIdentity | undefined {
   const path = join(directory, fileName);
   if (!existsSync(path)) return undefined;
-  const { format: found, clusterId, memberId, clusterToken, foundingMembers, formerPeerUrls } = parse(path);
+  const {
+    format: found,
+    clusterId,
+    memberId,
+    clusterToken,
+    foundingMembers,
+    formerPeerUrls,
+    requiresAuth,
+  } = parse(path);
   if (typeof found === 'number' && found > format) {
     throw new IdentityFileError(
       `${path} has format ${found}; this version reads ${format}. Start the newer version that wrote it.`,
@@ -62,6 +72,7 @@ export function readIdentity(directory: string): StoredIdentity | undefined {
     clusterToken,
     ...(members === undefined ? {} : { foundingMembers: members }),
     ...(isUrlList(formerPeerUrls) ? { formerPeerUrls } : {}),
+    ...(requiresAuth === true ? { requiresAuth } : {}),
   };
 }
 
@@ -99,7 +110,7 @@ function parse(path: string): Record<string, unknown> {
 /** Writes the identity durably. After a crash the file is either complete or absent. */
 export function writeIdentity(
   directory: string,
-  { clusterId, memberId, clusterToken, foundingMembers, formerPeerUrls }: StoredIdentity,
+  { clusterId, memberId, clusterToken, foundingMembers, formerPeerUrls, requiresAuth }: StoredIdentity,
 ): void {
   makeFolder(directory, 0o700);
   const path = join(directory, fileName);
@@ -111,6 +122,7 @@ export function writeIdentity(
     clusterToken,
     foundingMembers: foundingMembers?.map(({ id, ...rest }) => ({ id: id.toString(16), ...rest })),
     formerPeerUrls,
+    requiresAuth,
   });
   const file = openSync(temporary, 'w', 0o600);
   writeSync(file, `${text}\n`);

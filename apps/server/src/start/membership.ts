@@ -8,6 +8,7 @@ import { type InitialCluster } from '../options/initial-cluster.js';
 import { type ServerOptions } from '../options/server-options.js';
 import { askMembers, type ClusterView } from '../peer/member-list.js';
 import { defaultLimits } from '../peer/peer-dependencies.js';
+import { foundingRequirement } from './authentication-requirement.js';
 import { memberDirectory } from './member-directory.js';
 import { IdentityFileError, readIdentity, type StoredIdentity, writeIdentity } from './identity-file.js';
 import { joinCluster, MembershipError } from './join-cluster.js';
@@ -61,6 +62,10 @@ export async function resolveMembership(
 function membershipOf(options: ServerOptions, stored: StoredIdentity, logger: Logger): StartingMembership {
   refuseOtherCluster(options.dataDir, stored, options.initialClusterToken);
   tellOfOverruledCluster(options, stored, logger);
+  // Anonymous clients may exist from now on, so a later start without the flag must not lock them out.
+  const { requiresAuth, ...withoutRequirement } = stored;
+  if (requiresAuth && options.requireAuth === false)
+    writeIdentity(memberDirectory(options.dataDir), withoutRequirement);
   return { identity: stored, foundingMembers: foundersOf(options, stored), others: new Map() };
 }
 
@@ -117,7 +122,7 @@ async function foundCluster(options: ServerOptions, ask: AskMembers): Promise<St
   const listed = [...options.initialMembers].flatMap(([name, urls]) => (name === options.name ? [] : urls));
   await Promise.all(listed.map((url) => refuseKnownMember(options, founding, url, ask)));
   return {
-    identity: { clusterId, memberId, clusterToken: token },
+    identity: { clusterId, memberId, clusterToken: token, ...foundingRequirement(options) },
     foundingMembers: members,
     others: new Map(others.map(({ id, peerUrls }) => [id, peerUrls])),
   };

@@ -13,7 +13,7 @@ import { memberDirectory } from './member-directory.js';
  */
 export class RecoveryRecord {
   private readonly path: string;
-  /** Undefined without recovery flags. Other flags are another recovery, such as one that adds the bump. */
+  /** Undefined without recovery flags. Other flags are another recovery, such as one with another bump. */
   private readonly request: string | undefined;
   private readonly isLeftover: boolean;
 
@@ -22,7 +22,8 @@ export class RecoveryRecord {
     private readonly logger: Logger,
   ) {
     this.path = join(memberDirectory(dataDir), 'recovered');
-    this.request = forceNewCluster ? `bump-revision=${bumpRevision ?? 'none'}\n` : undefined;
+    // Files of 0.6.0 have `none` for the flag alone. Its default bump must not make a leftover flag act again.
+    this.request = forceNewCluster ? `bump-revision=${bumpRevision || 'none'}\n` : undefined;
     this.isLeftover =
       forceNewCluster && existsSync(this.path) && readFileSync(this.path, 'utf8') === this.request;
   }

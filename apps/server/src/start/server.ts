@@ -8,6 +8,7 @@ import {
   type Pipe,
 } from '@conclave/grpc';
 import { type ScheduledBackups, startScheduledBackups } from '../backup/scheduled-backups.js';
+import { centerDirectory } from '../supervisor/center-folder.js';
 import { CenterSupervisor } from '../supervisor/center-supervisor.js';
 import { CenterProxy } from '../supervisor/center-proxy.js';
 import { wakeCenterForWork } from '../supervisor/center-wake-up.js';
@@ -36,6 +37,7 @@ import { defaultLimits } from '../peer/peer-dependencies.js';
 import { GrpcPeerTransport } from '../peer/grpc-peer-transport.js';
 import { ensureOwnCertificate } from '../certificates/own-certificate.js';
 import { AdministratorLinkFile, administratorLinkOf } from './administrator-link.js';
+import { type AuthenticationRequirement, authenticationRequirement } from './authentication-requirement.js';
 import { registerCertificateMetrics } from './certificate-expiry.js';
 import { ClientDrain, drainGraceMs } from './client-drain.js';
 import { ClientPorts } from './client-ports.js';
@@ -140,7 +142,15 @@ export async function startServer(options: ServerOptions, parts: ServerDependenc
         transport.reachesMajority ||
         engine.state.leader() !== 0n,
     );
-    const monitor = startMonitor(options, { engine, transport, registry, logger, clock: platform.clock });
+    const authentication = authenticationRequirement(options, home.membership.identity);
+    const monitor = startMonitor(options, {
+      engine,
+      transport,
+      registry,
+      logger,
+      clock: platform.clock,
+      authentication,
+    });
     opened.push({ close: () => Promise.resolve(monitor.stop()) });
     retentionClock.follow(monitor.time, engine.ready);
     return new RunningServer(
@@ -151,6 +161,7 @@ export async function startServer(options: ServerOptions, parts: ServerDependenc
       platform,
       engine,
       monitor,
+      authentication,
     );
   } catch (error) {
     for (const each of opened.reverse()) await each.close();
@@ -225,6 +236,7 @@ class RunningServer implements Server {
     private readonly platform: NodePlatform,
     private readonly engine: Engine,
     private readonly monitor: MemberMonitor,
+    private readonly authentication: AuthenticationRequirement,
   ) {
     const grpcOptions = this.grpcOptions();
     // The durations are those of clients. The config center asks over a server of its own.
@@ -281,20 +293,22 @@ class RunningServer implements Server {
   private openCenter(): CenterSupervisor {
     const { centerReleases: releases, centerAuditDays: auditDays, centerDatabase, dataDir } = this.options;
     const isInMemory = this.parts.openHome !== undefined;
-    const directory = isInMemory ? undefined : join(dataDir, 'center');
+    const directory = isInMemory ? undefined : centerDirectory(dataDir);
     const own = directory === undefined ? undefined : join(directory, 'index.sqlite');
     const { tls, peerTls, centerProxy, centerProxyBypass } = this.options;
     const caFiles = [tls, peerTls].flatMap((side) => side?.trustedCaFile || []);
+    const requiresAuth = this.authentication === 'required';
     const center = new CenterSupervisor({
       version: productVersion,
       history: { releases, auditDays },
       directory,
       publicHosts: this.options.hostWhitelist,
       keyring: this.options.centerKeyring,
+      hasBackups: this.options.backupDir !== '',
       proxy: centerProxy === '' ? undefined : { url: centerProxy, bypass: centerProxyBypass },
       certificates: tls && { certFile: tls.certFile, caFiles },
       index: centerDatabase === '' ? own : centerDatabase,
-      administratorLink: this.options.requireAuth ? administratorLinkOf(dataDir) : undefined,
+      administratorLink: requiresAuth ? administratorLinkOf(dataDir) : undefined,
       logger: this.parts.logger,
       takeHttp2: (pipe, head) => this.ownGrpc.serve(pipe, head),
       clock: this.platform.clock,
@@ -303,6 +317,7 @@ class RunningServer implements Server {
       registry: this.parts.registry,
     });
     const proxy: CenterProxy = new CenterProxy(center);
+    proxy.requiresLogin = () => requiresAuth || this.engine.state.isAuthEnabled();
     proxy.outOfServiceText = () => this.engine.state.outOfServiceText();
     this.engine.onOutOfService = () => {
       // Long polls would otherwise miss releases until they expire.
@@ -418,7 +433,7 @@ class RunningServer implements Server {
     if (this.center !== undefined && clientUrl !== undefined) {
       const url = `${clientUrl}/console/`;
       logger.info('serving the console', { url });
-      if (this.options.requireAuth) this.keepAdministratorLink(url);
+      if (this.authentication === 'required') this.keepAdministratorLink(url);
     }
     logger.info('enabled capabilities for version', {
       'cluster-version': (state.clusterVersion() ?? '').replace(/\.\d+$/, ''),

@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { type Engine } from '../engine/engine.js';
 import { type Clock } from '../engine/platform/clock.js';
 import { type Logger } from '../engine/platform/logger.js';
@@ -6,6 +7,8 @@ import { type MetricRegistry } from '../metrics/registry.js';
 import { MemberMonitor } from '../monitoring/member-monitor.js';
 import { type ServerOptions } from '../options/server-options.js';
 import { GrpcPeerTransport } from '../peer/grpc-peer-transport.js';
+import { centerDirectory, defaultKeyringIn } from '../supervisor/center-folder.js';
+import { type AuthenticationRequirement } from './authentication-requirement.js';
 import { viewMembers } from './own-members.js';
 import { productVersion } from './product-version.js';
 
@@ -15,12 +18,13 @@ interface MonitoredMember {
   readonly registry: MetricRegistry;
   readonly clock: Clock;
   readonly logger: Logger;
+  readonly authentication: AuthenticationRequirement;
 }
 
 /** The monitor also runs with `--center=off`, because other members' consoles show this member's report. */
 export function startMonitor(
   options: ServerOptions,
-  { engine, transport, registry, clock, logger }: MonitoredMember,
+  { engine, transport, registry, clock, logger, authentication }: MonitoredMember,
 ): MemberMonitor {
   const peers = transport instanceof GrpcPeerTransport ? transport : undefined;
   const monitor = new MemberMonitor({
@@ -39,6 +43,9 @@ export function startMonitor(
       peers?.requestReport(member, request, timeoutMs) ??
       Promise.reject(new Error('this member has no peer port')),
   });
+  monitor.isOpen = () => authentication === 'undecided' && !engine.state.isAuthEnabled();
+  if (options.backupDir !== '' && options.centerKeyring === '')
+    monitor.hasKeyringOnDataDisk = () => existsSync(defaultKeyringIn(centerDirectory(options.dataDir)));
   if (peers !== undefined) peers.report = (request) => monitor.encodedReport(request);
   registry.collected(
     'gauge',

@@ -5,6 +5,16 @@ import { reachDirectory } from '../engine/platform/directory-lock.js';
 import { makeFolder } from '../engine/platform/make-folder.js';
 import { errorCode } from '../engine/platform/node-disk-io.js';
 
+/** The center's part of a member's data directory. */
+export function centerDirectory(dataDir: string): string {
+  return join(dataDir, 'center');
+}
+
+/** The keyring of a member without `--center-keyring`. */
+export function defaultKeyringIn(directory: string): string {
+  return join(directory, 'master.keys');
+}
+
 /** The Unix sockets between a member and its config center. The paths are valid only in this process. */
 export interface CenterSockets {
   /** The center serves HTTP here. */

@@ -34,6 +34,8 @@ const unknownOutcome: Failure = {
 export class CenterProxy {
   /** While this returns a text, only the Cluster page is served, so that clients move to another member at once. */
   outOfServiceText: () => string | undefined = () => undefined;
+  /** False while the center serves anonymous callers. */
+  requiresLogin: () => boolean = () => false;
   /** A release completes thousands of long polls at once, and their clients return at once. So no connection closes. */
   private readonly agent = new Agent({ keepAlive: true, maxFreeSockets: Infinity, timeout: 5_000 });
 

@@ -8,7 +8,12 @@ import { nodeRuntime, openPort, type Pipe, type Port } from '@conclave/grpc';
 import { type Clock } from '../engine/platform/clock.js';
 import { NodeClock } from '../engine/platform/node-clock.js';
 import { type MetricRegistry } from '../metrics/registry.js';
-import { type CenterSockets, createCenterFolder, openCenterSockets } from './center-folder.js';
+import {
+  type CenterSockets,
+  createCenterFolder,
+  defaultKeyringIn,
+  openCenterSockets,
+} from './center-folder.js';
 import { registerCenterMetrics } from './center-metrics.js';
 import { CenterProcess } from './center-process.js';
 import { placeVariable, type RunningCenter } from './running-center.js';
@@ -27,6 +32,8 @@ export interface CenterSupervisorOptions {
   readonly certificates?: RunningCenter['certificates'];
   /** The master keyring file; empty or undefined for the one in `directory`. */
   readonly keyring?: string;
+  /** True if the member takes backups. It then generates no keyring, which a lost disk would take with it. */
+  readonly hasBackups?: boolean;
   readonly proxy?: RunningCenter['proxy'];
   readonly logger: {
     info(message: string, fields?: object): void;
@@ -101,9 +108,9 @@ export class CenterSupervisor {
 
   /** The fingerprints in the center's keyring file, also while no center runs. */
   async masterKeys(): Promise<readonly string[]> {
-    const { directory = this.folder } = this.options;
-    const { file, isDefault } = this.keyringIn(directory ?? '');
-    return isDefault && directory === undefined ? [] : readFingerprints(file);
+    const { directory = this.folder, keyring = '' } = this.options;
+    if (keyring === '' && directory === undefined) return [];
+    return readFingerprints(this.keyringIn(directory ?? '').file);
   }
 
   async stop(): Promise<void> {
@@ -158,8 +165,8 @@ export class CenterSupervisor {
   }
 
   private keyringIn(directory: string): RunningCenter['keyring'] {
-    const { keyring: file = '' } = this.options;
-    return { file: resolve(file || join(directory, 'master.keys')), isDefault: file === '' };
+    const { keyring: file = '', hasBackups = false } = this.options;
+    return { file: resolve(file || defaultKeyringIn(directory)), isDefault: file === '' && !hasBackups };
   }
 
   private fork(folder: string): ChildProcess {

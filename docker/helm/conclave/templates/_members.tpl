@@ -51,9 +51,7 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 - --backup-dir=/var/backups/conclave/scheduled
 - --backup-interval={{ .Values.backup.interval }}
 - --backup-keep={{ int .Values.backup.keep }}
-{{- if .Values.requireAuth }}
-- --require-auth
-{{- end }}
+- --require-auth={{ .Values.requireAuth }}
 {{- if .Values.keyringSecret }}
 - --center-keyring=/etc/conclave/keyring/master.keys
 {{- end }}

@@ -19,7 +19,7 @@ metadata:
     {{- end }}
   annotations: {{- toYaml .Values.podAnnotations | nindent 4 }}
 spec:
-  # A Service named "conclave" would set CONCLAVE_PORT, which the server reads as --port.
+  # Members need none of the variables that Kubernetes sets for each Service.
   enableServiceLinks: false
   automountServiceAccountToken: false
   {{- with .Values.serviceAccountName }}

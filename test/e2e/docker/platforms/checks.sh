@@ -17,8 +17,11 @@ prints() { [ "$("${@:2}")" = "$1" ]; }
 expect() { prints "${@:2}" || fail "$1"; ok "$1"; }
 
 page_has() {
-  node -e 'fetch(process.argv[1]).then((r) => r.text()).then((text) => process.exit(text.includes(process.argv[2]) ? 0 : 1))' \
-    "$CONCLAVE_CENTER_URL$1" "$2"
+  node -e '
+    const { CONCLAVE_USER: user, CONCLAVE_PASSWORD: password } = process.env;
+    const headers = user === undefined ? {} : { authorization: `Basic ${btoa(`${user}:${password}`)}` };
+    fetch(process.argv[1], { headers }).then((r) => r.text()).then((text) => process.exit(text.includes(process.argv[2]) ? 0 : 1));
+  ' "$CONCLAVE_CENTER_URL$1" "$2"
 }
 
 await_center() {

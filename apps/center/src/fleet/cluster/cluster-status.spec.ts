@@ -1,4 +1,4 @@
-import { type MemberBackup, type MemberReport } from '@conclave/center-api';
+import { clusterIssues, type MemberBackup, type MemberReport } from '@conclave/center-api';
 import { expect, it } from 'vitest';
 import { type ObservedCluster, type ObservedMember } from './cluster-source.js';
 import { clusterStatusOf } from './cluster-status.js';
@@ -130,4 +130,14 @@ it('reports one problem if no member is sound, and otherwise names the damaged o
   const damaged = (id: string) => running(id, { isDamaged: true });
   expect(statusOf([damaged('1'), damaged('2')]).problems).toEqual([{ kind: 'all-damaged' }]);
   expect(statusOf([damaged('1'), running('2')]).problems).toEqual([{ kind: 'damaged-data', member: 'm1' }]);
+});
+
+it('reports an open member, and a keyring that only one data disk has, as errors', () => {
+  const report = { isOpen: true, hasKeyringOnDataDisk: true };
+  expect(clusterIssues(statusOf([running('1', report)]))).toMatchObject([
+    { severity: 'error', problem: { kind: 'open-access', member: 'm1' } },
+    { severity: 'error', problem: { kind: 'keyring-on-data-disk', member: 'm1' } },
+  ]);
+  const { problems } = statusOf([running('1'), running('2', report)]);
+  expect(problems).toEqual([{ kind: 'open-access', member: 'm2' }]);
 });

@@ -74,7 +74,13 @@ function problemsOf(
       .filter((alarm) => alarm.kind === kind)
       .map(({ memberId }) => members.find(({ id }) => id === memberId)?.name ?? memberId);
   const named = (
-    kind: 'unreachable' | 'damaged-data' | 'backup-overdue' | 'certificate-expired',
+    kind:
+      | 'unreachable'
+      | 'damaged-data'
+      | 'backup-overdue'
+      | 'certificate-expired'
+      | 'open-access'
+      | 'keyring-on-data-disk',
     test: (member: ClusterMember) => boolean,
   ): ClusterProblem[] => members.filter(test).map(({ name }) => ({ kind, member: name }));
   // All members store the same data and one remedy covers them, so space is reported once.
@@ -86,6 +92,12 @@ function problemsOf(
     ...(hasLeader ? [] : [{ kind: 'no-leader' } as const]),
     ...alarmed('CORRUPT').map((member) => ({ kind: 'corrupt', member }) as const),
     ...(full === undefined ? [] : [{ kind: 'no-space', member: full } as const]),
+    ...named('open-access', ({ report }) => report?.isOpen === true),
+    // In a cluster, the operator has copied the keyring to each member, so one lost disk does not lose it.
+    ...named(
+      'keyring-on-data-disk',
+      ({ report }) => members.length === 1 && report?.hasKeyringOnDataDisk === true,
+    ),
     ...named('certificate-expired', ({ report }) => (report?.certificateDaysLeft ?? 1) <= 0),
     ...named('unreachable', ({ isReachable }) => !isReachable),
     ...members.flatMap(outOfServiceProblem),

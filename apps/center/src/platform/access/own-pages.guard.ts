@@ -18,7 +18,7 @@ export class OwnPagesGuard implements CanActivate {
     if (isCrossOrigin(headers) && !this.isPublicHost(headers)) {
       throw refused(
         `cross-origin request from ${origin} denied; if this is the console's URL behind a proxy, forward the ` +
-          "original Host header, or add its host name to the member's --host-whitelist",
+          'original Host header, or add its host name to --host-whitelist',
       );
     }
     if (method === 'GET' || method === 'HEAD') return true;

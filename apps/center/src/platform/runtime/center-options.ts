@@ -16,7 +16,7 @@ export interface CenterOptions {
   readonly publicHosts?: readonly string[];
   /** Where to find the CA for connection URLs. A standalone center has no `certFile`, only the CA that it trusts. */
   readonly certificates?: { readonly certFile?: string; readonly caFiles: readonly string[] } | undefined;
-  /** The file with the master keys. A single member generates its default one with the first secret. */
+  /** The file with the master keys. With `isDefault`, a single member generates it with the first secret. */
   readonly keyring?: { readonly file: string; readonly isDefault?: boolean };
   /** Undefined: requests are sent directly, whatever the environment's variables say. */
   readonly proxy?: ProxySettings | undefined;

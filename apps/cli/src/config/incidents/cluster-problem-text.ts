@@ -10,6 +10,10 @@ export function clusterProblemText(problem: ClusterProblem): string {
       return `member ${problem.member} has a CORRUPT alarm, so writes are rejected; run: conclave endpoint hashkv --cluster`;
     case 'no-space':
       return `member ${problem.member} has a NOSPACE alarm, so writes are rejected; free disk space, and run: conclave alarm recover`;
+    case 'open-access':
+      return `member ${problem.member} gives other machines full access without credentials; enable authentication in the console's settings, or start it with --require-auth=false`;
+    case 'keyring-on-data-disk':
+      return `the keyring of member ${problem.member} is on its data disk, so backups alone cannot restore secrets; copy center/master.keys from its data directory to another disk, and set --center-keyring`;
     case 'unreachable':
       return `member ${problem.member} is unreachable; check its process and network`;
     case 'damaged-data':

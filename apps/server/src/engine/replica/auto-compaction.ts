@@ -15,6 +15,8 @@ import { type RevisionSample, RevisionSampleFile } from './revision-samples.js';
 export interface AutoCompactionOptions {
   readonly mode: 'periodic' | 'revision';
   readonly retention: number;
+  /** Compacts a nearly full store although `retention` is 0. With a retention, that always happens. */
+  readonly compactsWhenFull?: boolean;
   /** Where periodic mode saves its samples. Without a file, the retention period starts again on a restart. */
   readonly sampleFile?: string;
 }

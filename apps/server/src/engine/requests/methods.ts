@@ -142,7 +142,7 @@ function isDiagnostic(definition: MethodDefinition, caller: RequestCaller, reque
 /** The answer of a member with `--require-auth` to everybody but its own config center. */
 const withoutUsers = ProtocolError.unnamed(
   GrpcStatus.Unauthenticated,
-  'conclave: this member requires authentication (--require-auth), which is not set up yet; create the first administrator with the link in the file first-administrator in its data directory',
+  'conclave: this member requires authentication (--require-auth), which is not set up yet; create the first administrator with the link in the file first-administrator in its data directory, or allow anonymous clients with --require-auth=false',
 );
 
 function refusalOf(

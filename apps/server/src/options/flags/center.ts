@@ -40,7 +40,7 @@ export const centerFlags = {
   centerKeyring: text(
     'center-keyring',
     '',
-    'File with the master keys for secrets, the same on every member. Only a single member generates it. Snapshots do not contain it, so back it up separately.',
+    'File with the master keys for secrets, the same on every member. Only a single member without --backup-dir generates it. Snapshots do not contain it, so back it up separately.',
     { defaultNote: '<data-dir>/center/master.keys' },
   ),
   centerProxy: checked(

@@ -1,14 +1,15 @@
 import { choice, duration, type Flag, text, textList, toggle, urlList, wholeNumber } from '../flag.js';
 
-const bumpAmount = wholeNumber('bump-revision', 1, { min: 1, max: 1e15 }, '');
+const bumpAmount = wholeNumber('bump-revision', 1, { min: 0, max: 1e15 }, '');
 
 const bumpRevision: Flag<number | 'time' | undefined> = {
   ...bumpAmount,
   description:
-    'With --force-new-cluster or --recover-member, raise the revision as a restore does, so that fencing tokens keep increasing: ' +
-    'to the current time in microseconds (time), or by a number.',
+    'How --force-new-cluster and --recover-member raise the revision, so that fencing tokens keep increasing: ' +
+    'to the current time in microseconds (time), or by a number. 0 keeps the revision, so tokens can repeat.',
   expects: `${bumpAmount.expects}, or the word time`,
   defaultText: '',
+  defaultNote: 'time',
   parse: (given) => (given === '' ? undefined : given === 'time' ? given : bumpAmount.parse(given)),
 };
 
@@ -52,13 +53,13 @@ export const clusteringFlags = {
   recoverMember: text(
     'recover-member',
     '',
-    'Name of the member that recovers from permanent quorum loss, as with --force-new-cluster --bump-revision=time. ' +
+    'Name of the member that recovers from permanent quorum loss, as with --force-new-cluster. ' +
       'Other members ignore it. It acts once; remove it afterward.',
   ),
   forceNewCluster: toggle(
     'force-new-cluster',
     false,
-    'Recover from permanent quorum loss by making this member the only member. It acts once; remove it afterward.',
+    'Recover from permanent quorum loss by making this member the only member, and raise the revision. It acts once; remove it afterward.',
   ),
   bumpRevision,
   restoreGrace: duration(
@@ -96,9 +97,10 @@ export const clusteringFlags = {
   ),
   autoCompactionRetention: text(
     'auto-compaction-retention',
-    '0',
+    '',
     'History to retain: a duration (a plain number means hours) or, in revision mode, ' +
-      'a number of revisions. 0 disables auto-compaction. ' +
+      'a number of revisions. A nearly full store is compacted earlier. 0 never compacts. ' +
       'CONCLAVE_DEFAULT_AUTO_COMPACTION_RETENTION changes the default.',
+    { defaultNote: 'all history, until the store is nearly full' },
   ),
 } as const;

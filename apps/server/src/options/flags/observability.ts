@@ -86,7 +86,7 @@ export const tuningFlags = {
   configFile: text(
     'config-file',
     '',
-    'Path to a YAML or JSON configuration file whose keys are flag names. If set, environment variables and other flags are ignored, ' +
+    'Path to a YAML or JSON configuration file whose keys are flag names. A flag or variable that differs from the file is an error, ' +
       'except the flags --recover-member, --force-new-cluster, --bump-revision and --restore-grace.',
   ),
 } as const;

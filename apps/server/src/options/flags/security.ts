@@ -1,16 +1,28 @@
-import { choice, text, textList, toggle, tokenSigning, wholeNumber } from '../flag.js';
+import { choice, type Flag, text, textList, toggle, tokenSigning, wholeNumber } from '../flag.js';
 import { cipherSuites } from './cipher-suites.js';
+
+const requireAuthToggle = toggle(
+  'require-auth',
+  false,
+  'Require authentication even before any users exist. The log then shows the path of a file with a one-time link to create the first administrator. ' +
+    'Set it to false to allow anonymous clients until authentication is enabled.',
+);
+
+/** Undefined unless the operator has chosen. `start/authentication-requirement.ts` then decides. */
+const requireAuth: Flag<boolean | undefined> = {
+  ...requireAuthToggle,
+  defaultText: '',
+  defaultNote:
+    'true for a member that founded its cluster beyond loopback without required client certificates',
+  parse: (given) => (given === '' ? undefined : requireAuthToggle.parse(given)),
+};
 
 /**
  * Options for TLS on the client and the peer port, and for the web pages and host names that HTTP requests
  * may come from.
  */
 export const securityFlags = {
-  requireAuth: toggle(
-    'require-auth',
-    false,
-    'Require authentication even before any users exist. The log then shows the path of a file with a one-time link to create the first administrator.',
-  ),
+  requireAuth,
   authToken: tokenSigning(
     'auth-token',
     'simple',
@@ -120,17 +132,17 @@ export const securityFlags = {
   cors: textList(
     'cors',
     '',
-    'Origins allowed to call the HTTP API from a browser (CORS). Use * to allow any origin.',
+    'Other origins whose pages may call the JSON API at /v3/ (CORS). Use * to allow any origin.',
     {
-      defaultNote: "the member's own and loopback origins",
+      defaultNote: "only the member's own origin",
     },
   ),
   hostWhitelist: textList(
     'host-whitelist',
     '',
-    'Allowed Host header values for HTTP requests without TLS. Health probes and metrics are exempt. Use * to allow any host.',
+    'Allowed Host header values for HTTP requests without TLS. Health probes and metrics are exempt, and the config center always accepts addresses and names without a dot. Use * to allow any host.',
     {
-      defaultNote: "the member's own names on a loopback listener, otherwise any host",
+      defaultNote: "the member's own names; the config center accepts any name once authentication is on",
     },
   ),
 } as const;

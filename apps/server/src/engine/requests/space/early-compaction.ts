@@ -22,7 +22,7 @@ const step = 0.03;
 /** History is not given up for less. */
 const gainMin = 0.002;
 
-/** Compacts before the retention has expired, when writes are about to be rejected. Only for stores with a retention. */
+/** Compacts the oldest history when writes are about to be rejected, even if the retention has not expired. */
 export class EarlyCompaction {
   /** The monotonic time at which this member last compacted early. */
   lastAt = -Infinity;
@@ -110,7 +110,7 @@ export class EarlyCompaction {
         return logger.info('compacted early', { revision, freedBytes });
       this.warnedAt = this.lastAt;
       logger.warn(
-        'compacted early because the store is nearly full, so the history is shorter than the retention; see `conclave config usage`, or raise --quota-backend-bytes',
+        'compacted early because the store is nearly full, so the oldest history was discarded; see `conclave config usage`, and set a shorter --auto-compaction-retention or raise --quota-backend-bytes',
         { revision, freedBytes },
       );
     });

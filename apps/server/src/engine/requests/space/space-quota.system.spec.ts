@@ -15,6 +15,7 @@ const remove = (key: string): object => ({
 describe('early compaction', () => {
   it.each([
     ['an app', 'blog', hourly.autoCompaction, 0.78],
+    ['root without a retention', 'root', { mode: 'periodic', retention: 0, compactsWhenFull: true }, 0.88],
     ['root in revision mode', 'root', { mode: 'revision', retention: 1e6 }, 0.88],
   ] as const)(
     'sustains twice the quota for %s across a restart, and frees no more than needed',
@@ -43,7 +44,7 @@ describe('early compaction', () => {
   });
 
   it.each([
-    ['without a retention', {}, (): string => 'k'],
+    ['with a retention of 0', {}, (): string => 'k'],
     ['when only live keys fill the store', hourly, String],
   ])('does not happen %s', async (_, options, keyOf) => {
     const store = await SmallStore.start(options);

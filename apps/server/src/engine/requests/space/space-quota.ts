@@ -34,7 +34,7 @@ export class SpaceQuota {
     this.warning = new QuotaWarning(parts.logger, quotaBackendBytes, hasRetention);
     this.apps = new AppAdmission(parts, usage);
     this.reporter = new UsageReporter(parts, usage, hasRetention);
-    if (hasRetention && quotaBackendBytes > 0)
+    if ((hasRetention || autoCompaction.compactsWhenFull === true) && quotaBackendBytes > 0)
       this.early = new EarlyCompaction(parts, usage, directory && `${directory}/recent-revisions.json`);
   }
 
