@@ -12,8 +12,7 @@ const requireAuthToggle = toggle(
 const requireAuth: Flag<boolean | undefined> = {
   ...requireAuthToggle,
   defaultText: '',
-  defaultNote:
-    'true for a member that founded its cluster beyond loopback without required client certificates',
+  defaultNote: 'true if founded beyond loopback without required client certificates',
   parse: (given) => (given === '' ? undefined : requireAuthToggle.parse(given)),
 };
 
@@ -142,7 +141,7 @@ export const securityFlags = {
     '',
     'Allowed Host header values for HTTP requests without TLS. Health probes and metrics are exempt, and the config center always accepts addresses and names without a dot. Use * to allow any host.',
     {
-      defaultNote: "the member's own names; the config center accepts any name once authentication is on",
+      defaultNote: "the member's own names; with authentication, any name for /api",
     },
   ),
 } as const;
