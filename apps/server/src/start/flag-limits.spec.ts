@@ -32,7 +32,7 @@ async function write(options: Texts): Promise<bigint | undefined> {
   const member = await startEmbedded({
     port: 0,
     dataDir: join(folder, 'data'),
-    options: { ...options, listenPeerUrls },
+    options: { ...options, listenPeerUrls, backupDir: join(folder, 'backups') },
   });
   try {
     const { port } = new URL(member.endpoint);
