@@ -11,7 +11,8 @@ const folder = mkdtempSync(join(tmpdir(), 'conclave-own-certificate-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 
 const disk = { readText: () => undefined, holdsMember: () => false };
-const { options } = readOptions({ argv: ['--auto-tls', `--data-dir=${folder}`], env: {}, disk });
+const urls = ['listen', 'advertise'].map((kind) => `--${kind}-client-urls=https://localhost:2379`);
+const { options } = readOptions({ argv: ['--auto-tls', ...urls, `--data-dir=${folder}`], env: {}, disk });
 
 it('a member keeps its certificate under another host name, and replaces one that expires soon', async () => {
   const { certFile, keyFile } = options.tls!;
