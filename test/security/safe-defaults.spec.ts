@@ -108,6 +108,7 @@ it('generates no keyring next to backups, and reports one that exists until it i
 
   await restart();
   await setSecret();
+  await center.release({ env: 'dev', documents: [{ app: 'shop', namespace: 'main' }] });
   await restart(backups);
   expect(await problems()).toEqual([{ kind: 'keyring-on-data-disk', member: 'test' }]);
   expect((await center.secrets.reveal(id, { path: 'password' })).value).toBe('made-up');
