@@ -28,7 +28,7 @@ function statusOf(url: string, host: string): Promise<number | undefined> {
 }
 
 it('denies anonymous clients of a new member beyond loopback, and reports an open one', async ({ skip }) => {
-  if (!canMakeNamespaces()) skip();
+  if (!(await canMakeNamespaces())) skip();
   const namespace = await Namespace.create();
   namespace.ip('link set lo up');
   const member = await MemberProcess.create('conclave', {
