@@ -6,7 +6,7 @@ import { type DriverView } from '../evidence/driver-view.js';
 import { bakedMs } from './bake.js';
 import { boundedEvidence, evidenceOf } from './grouped-findings.js';
 import { hasCrashed } from './findings.js';
-import { Observer } from './observer.js';
+import { nextDecisionMs, Observer } from './observer.js';
 import { recoveryMs, recoveryOf } from './recovery.js';
 import { changeOf, failedWork } from './release-work.js';
 import { type VerdictWrites } from './verdict-writes.js';
@@ -51,7 +51,13 @@ export class FollowUp {
     const pauseMs = await observer.tick(stored);
     if (pauseMs !== 0) return pauseMs;
     const addition = recovery === 'pending' ? await this.recovery(stored) : await this.laterFailure(stored);
-    if (addition !== undefined) await this.end(stored, addition);
+    if (addition !== undefined) return this.end(stored, addition);
+    const { row } = observer;
+    return nextDecisionMs(
+      recovery === 'pending'
+        ? stored.row.observedMs + recoveryMs - row.observedMs
+        : defaultVerdictBakeMs - bakedMs(row),
+    );
   }
 
   private async end(stored: StoredVerdict, addition: Addition): Promise<void> {

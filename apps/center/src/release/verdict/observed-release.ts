@@ -6,7 +6,7 @@ import { LivenessProbe } from '../evidence/liveness-probe.js';
 import { type Change } from '../evidence/sampling.js';
 import { bakedMs, isBaked, isOverdue } from './bake.js';
 import { decide, type Decision } from './decision.js';
-import { Observer, type Seen } from './observer.js';
+import { nextDecisionMs, Observer, type Seen } from './observer.js';
 import { changeOf } from './release-work.js';
 import { restartWatchOf } from './restart-groups.js';
 import { type VerdictWrites } from './verdict-writes.js';
@@ -16,13 +16,13 @@ import { witnessesOf } from './witnesses.js';
 const checkpointMs = 5_000;
 /** Most responses to a probe arrive long before the next regular decision. */
 const confirmationPollMs = 200;
-const regularDecisionMs = 1_000;
 
-/** The time until the bake ends or a checkpoint is due, so that neither depends on when other releases cause decisions. */
+/** The time until the bake ends or a checkpoint is due. */
 function untilNextWrite(stored: VerdictRow, row: VerdictRow): number | undefined {
-  const times = [stored.observedMs + checkpointMs - row.observedMs, (row.bake?.ms ?? 0) - bakedMs(row)];
-  const ms = Math.min(...times.filter((each) => each > 0));
-  return ms <= regularDecisionMs ? ms : undefined;
+  return nextDecisionMs(
+    stored.observedMs + checkpointMs - row.observedMs,
+    (row.bake?.ms ?? 0) - bakedMs(row),
+  );
 }
 
 /** One pending verdict during one term of a driver. */

@@ -16,6 +16,16 @@ import { sampleOf, withWork } from './release-work.js';
 const catchUpMs = 50;
 /** A decision reads every process. In a large fleet, reports change all the time, so decisions would never pause. */
 const processesPerMs = 5;
+const regularDecisionMs = 1_000;
+
+/**
+ * The first of these times, if it comes before the next regular decision. A write then happens exactly when it is due,
+ * and does not depend on when other releases cause decisions.
+ */
+export function nextDecisionMs(...times: readonly number[]): number | undefined {
+  const ms = Math.min(...times.filter((each) => each > 0));
+  return ms <= regularDecisionMs ? ms : undefined;
+}
 
 /** The readers of a release at one moment. */
 export interface Seen extends Pick<Observation, 'findings' | 'hasBaseline'> {
