@@ -6,6 +6,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { OwnPagesGuard } from '../../apps/center/src/platform/access/own-pages.guard.js';
 import { AccessPolicy } from '../../apps/server/src/http-api/access-policy.js';
 import { HttpFront } from '../../apps/server/src/http-api/http-front.js';
+import { CenterProxy } from '../../apps/server/src/supervisor/center-proxy.js';
 
 /**
  * What a browser on the machine of a member sends for the page of an attacker. `rebound`: the attacker's name leads to
@@ -82,9 +83,10 @@ describe.each([true, false])('web pages, where the listener is loopback only: %s
   let port: number;
 
   beforeAll(async () => {
+    const proxy = new CenterProxy({ ready: () => Promise.resolve('') });
     front.delegate({
       isMeant: (url = '') => url.startsWith('/api/'),
-      requiresLogin: () => false,
+      hostFailure: (host, names) => proxy.hostFailure(host, names),
       forward: answerAsCenter,
       upgrade: (_request, socket) => socket.destroy(),
     });

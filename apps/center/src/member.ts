@@ -12,12 +12,7 @@ export { type LoginRejections, loginRejectionsPath } from './identity/token/logi
 export { readLink, writeLink } from './identity/users/link-file.js';
 export { type MemberKeyring, memberKeyringsPath, readFingerprints } from './pipeline/keys/member-keyring.js';
 export { type KeptHistory } from './pipeline/publishing/kept-history.js';
-export {
-  hostName,
-  isCenterHost,
-  misdirectedStatus,
-  unknownHostFailure,
-} from './platform/access/host-names.js';
+export { type CenterHostRules, isCenterHost, unknownHostFailure } from './platform/access/host-names.js';
 export { clientAddressHeader, clientEncryptedHeader } from './platform/member/client-address.js';
 export {
   proxyBypassProblem,

@@ -1,5 +1,10 @@
-import { hostName, isCenterHost } from '@conclave/center/member';
 import { isAddress, isLoopback } from '../options/listen-url.js';
+
+/** The host names that the operator has listed, and those of the member's own URLs. */
+export interface HostNames {
+  readonly whitelist: readonly string[];
+  readonly ownHosts: readonly string[];
+}
 
 export interface AccessRules {
   /** The origins whose pages may call this member, in addition to its own. `*` means all. */
@@ -63,10 +68,9 @@ export class AccessPolicy {
     return isAllowed ? { kind: 'allowed', allowOrigin: origin } : { kind: 'wrong-origin' };
   }
 
-  /** The rule for the config center's paths. The center checks origins itself. */
-  allowsCenterHost(host: string | undefined, requiresLogin: boolean): boolean {
-    const { hostWhitelist: whitelist, ownHosts } = this.rules;
-    return isCenterHost(host, { whitelist, ownHosts, requiresLogin });
+  /** For a delegate, which has its own rule for host names. */
+  get hostNames(): HostNames {
+    return { whitelist: this.rules.hostWhitelist, ownHosts: this.rules.ownHosts };
   }
 
   private allowsHost(name: string | undefined, names: AccessRequest['names'], isProbe: boolean): boolean {
@@ -89,4 +93,11 @@ export class AccessPolicy {
     if (name === undefined || authority !== host?.toLowerCase()) return false;
     return isAddress(name) || this.isOwn(name) || this.hosts.has(name);
   }
+}
+
+/** The name in a Host header, without port and brackets, in lower case. */
+function hostName(host: string | undefined): string | undefined {
+  if (host === undefined || host === '') return undefined;
+  const bracketed = /^\[([^\]]*)\](?::\d+)?$/.exec(host);
+  return (bracketed?.[1] ?? host.replace(/:\d*$/, '')).toLowerCase();
 }

@@ -85,7 +85,7 @@ describe('an HTTP/2 request to the config center', () => {
     await withClientPort(async (url, { front }) => {
       front.delegate({
         isMeant: () => true,
-        requiresLogin: () => false,
+        hostFailure: () => undefined,
         forward: (request, response) =>
           void text(request).then((content) => {
             received = { body: content, isChunked: 'transfer-encoding' in request.headers };

@@ -7,9 +7,8 @@ import {
   type ServerResponse,
 } from 'node:http';
 import { type Duplex } from 'node:stream';
-import { misdirectedStatus, unknownHostFailure } from '@conclave/center/member';
 import { GrpcStatus } from '@conclave/protocol';
-import { type AccessPolicy, type AccessRequest } from './access-policy.js';
+import { type AccessPolicy, type AccessRequest, type HostNames } from './access-policy.js';
 import { type HttpFailure, sendFailure } from './http-error.js';
 import { ignoreUpgrade } from './ignored-upgrade.js';
 
@@ -29,11 +28,13 @@ const corsHeaders = {
   'access-control-allow-headers': 'accept, content-type, authorization',
 } as const;
 
+const misdirectedStatus = 421;
+
 /** Another application that answers some of the paths. It has its own rules for pages of other origins. */
 export interface HttpDelegate {
   isMeant(url: string | undefined): boolean;
-  /** False while it serves anonymous callers. */
-  requiresLogin(): boolean;
+  /** The JSON body of the response if it does not serve this host name without TLS. */
+  hostFailure(host: string | undefined, names: HostNames): object | undefined;
   forward(request: IncomingMessage, response: ServerResponse): void;
   /** Handles a WebSocket at one of its paths. */
   upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): void;
@@ -182,7 +183,7 @@ export class HttpFront {
       ignoreUpgrade(this.httpServer, request, socket, head);
       return;
     }
-    if (this.allowsDelegatedHost(request)) this.handler?.upgrade(request, socket, head);
+    if (this.delegatedHostFailure(request) === undefined) this.handler?.upgrade(request, socket, head);
     else socket.end('HTTP/1.1 421 Misdirected Request\r\nconnection: close\r\n\r\n');
   }
 
@@ -192,10 +193,11 @@ export class HttpFront {
   private admit(request: IncomingMessage, response: ServerResponse): boolean {
     const { host, origin } = request.headers;
     if (this.handler?.isMeant(request.url) === true && !this.metricsOnly.has(request.socket)) {
-      if (this.allowsDelegatedHost(request)) this.handler.forward(request, response);
+      const failure = this.delegatedHostFailure(request);
+      if (failure === undefined) this.handler.forward(request, response);
       else {
         response.writeHead(misdirectedStatus, { 'content-type': 'application/json' });
-        response.end(JSON.stringify(unknownHostFailure(host)));
+        response.end(JSON.stringify(failure));
       }
       return false;
     }
@@ -221,9 +223,9 @@ export class HttpFront {
   }
 
   /** With TLS, the certificate proves the name. */
-  private allowsDelegatedHost(request: IncomingMessage): boolean {
-    const requiresLogin = this.handler?.requiresLogin() === true;
-    return isEncrypted(request) || this.policy.allowsCenterHost(request.headers.host, requiresLogin);
+  private delegatedHostFailure(request: IncomingMessage): object | undefined {
+    if (isEncrypted(request)) return undefined;
+    return this.handler?.hostFailure(request.headers.host, this.policy.hostNames);
   }
 
   private setCorsHeaders(response: ServerResponse, allowOrigin: string | undefined): void {

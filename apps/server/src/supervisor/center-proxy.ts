@@ -7,7 +7,13 @@ import {
   type ServerResponse,
 } from 'node:http';
 import { type Duplex } from 'node:stream';
-import { clientAddressHeader, clientEncryptedHeader } from '@conclave/center/member';
+import {
+  type CenterHostRules,
+  clientAddressHeader,
+  clientEncryptedHeader,
+  isCenterHost,
+  unknownHostFailure,
+} from '@conclave/center/member';
 import { type Failure, failureStatus } from '@conclave/center-api';
 
 /** Gives the address of the config center, once it answers. */
@@ -44,6 +50,12 @@ export class CenterProxy {
   /** True when the config center serves this path. */
   isMeant(url: string | undefined): boolean {
     return url !== undefined && centerPaths.test(url);
+  }
+
+  /** The error for a request without TLS, unless the config center serves its host name. */
+  hostFailure(host: string | undefined, names: Omit<CenterHostRules, 'requiresLogin'>): Failure | undefined {
+    const isServed = isCenterHost(host, { ...names, requiresLogin: this.requiresLogin() });
+    return isServed ? undefined : unknownHostFailure(host);
   }
 
   forward(request: IncomingMessage, response: ServerResponse): void {

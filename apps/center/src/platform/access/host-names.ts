@@ -5,7 +5,7 @@ import { type Failure } from '@conclave/center-api';
 export const misdirectedStatus = 421;
 
 /** The name in a Host header, without port and brackets, in lower case. */
-export function hostName(host: string | undefined): string | undefined {
+function hostName(host: string | undefined): string | undefined {
   if (host === undefined || host === '') return undefined;
   const bracketed = /^\[([^\]]*)\](?::\d+)?$/.exec(host);
   return (bracketed?.[1] ?? host.replace(/:\d*$/, '')).toLowerCase();
