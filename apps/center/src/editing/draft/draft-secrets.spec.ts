@@ -47,6 +47,17 @@ describe('a new value that looks like a secret', () => {
     expect(await world.stored()).not.toContain('hunter2');
   });
 
+  it('fails the preview of an import if a YAML alias prevents its encryption', async () => {
+    const preview = (content: string) =>
+      world.center.drafts.previewSecrets(root, billing, { content, format: 'yaml', autoEncrypt: 'likely' });
+    await expect(preview('password: &both admin\nuser: *both\n')).rejects.toMatchObject({
+      code: 'invalid',
+      message: expect.stringContaining('replace that alias with its value'),
+    });
+    const { recognized } = await preview('base: &base\n  password: hunter2\ncopy:\n  <<: *base\n');
+    expect(recognized).toEqual(['base.password', 'copy.password']);
+  });
+
   it('is rejected at a key that had no secret so far', async () => {
     await save('password: ""\ntoken: ${TOKEN}\nurl: postgres://db/shop\n');
     const set = { password: 'a', token: 'b', url: 'postgres://app:c@db/shop' };

@@ -6,7 +6,9 @@ import {
   type SecretsPreview,
 } from '@conclave/center-api';
 import {
+  ConfigModelError,
   type DocumentText,
+  editDocument,
   type NamespaceRef,
   newSecretsOf,
   plainPath,
@@ -87,6 +89,7 @@ export class DraftSecrets {
   /** What {@link protect} would do. It creates no keys. */
   async preview(change: DraftChange): Promise<SecretsPreview> {
     const { chosen, replacing, recognized, undecided } = await this.plan(change);
+    if (recognized.size > 0) checkEncryptable(change.next, new Map([...replacing, ...recognized, ...chosen]));
     return {
       replacing: [...replacing.keys()].filter((path) => !chosen.has(path)),
       recognized: [...recognized.keys()],
@@ -172,6 +175,19 @@ export class DraftSecrets {
 
 export function withEncryptedPaths(draft: DraftDocument, encrypted: readonly string[]): DraftDocument {
   return encrypted.length === 0 ? draft : { ...draft, encrypted };
+}
+
+/** Each ciphertext is bound to its path, so two paths cannot share one through a YAML alias. */
+function checkEncryptable({ format, content }: DocumentText, values: Values): void {
+  if (format !== 'yaml') return;
+  const paths = [...values.keys()];
+  try {
+    editDocument(format, content, new Map(paths.map((path, at) => [path, `enc:v0:${at}`])));
+  } catch (error) {
+    if (!(error instanceof ConfigModelError)) throw error;
+    const message = `${listed(paths)} cannot be encrypted in this text, for example because a YAML alias repeats a secret; nothing was saved; replace that alias with its value`;
+    throw new CenterError({ code: 'invalid', message, field: 'content' });
+  }
 }
 
 function storedVersions({ stored, before }: DraftChange): readonly DocumentText[] {
