@@ -138,11 +138,12 @@ export class DraftSaving {
     void this.save();
   }
 
-  /** Saves the last input before the user leaves. Resolves with true if it needs the user's choice, and would be lost. */
+  /** Saves the last input before the user leaves. Resolves with true if it would be lost without a choice or a correction. */
   async asksBeforeLeaving(): Promise<boolean> {
     if (this.isDone || this.isWaiting) return false;
     const timeout = new Promise((resolve) => window.setTimeout(resolve, leavingWaitMs));
-    return needsAnswer(await Promise.race([this.lastSave.then(() => this.save()), timeout]));
+    const problem = await Promise.race([this.lastSave.then(() => this.save()), timeout]);
+    return (problem instanceof CenterError && problem.field === 'content') || needsAnswer(problem);
   }
 
   /** Saves the last input at once, because the user leaves the page. */
