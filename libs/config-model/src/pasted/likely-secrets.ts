@@ -2,7 +2,7 @@ import { isSealed } from '../secrets/sealed-text.js';
 
 /** Only the end of a name counts, so that `TOKEN_TTL` and `PASSWORD_MIN_LENGTH` do not. */
 const secretName =
-  /(?:password|passwd|passphrase|secret|token|credentials?|(?:api|private|secret|access|encryption|signing|master|app)[_.-]?key(?:[_.-]?base)?|[_.-](?:pass|pwd|salt))(?:[_.-]?(?:base64|b64|hex|pem))?$/i;
+  /(?:passwords?|passwd|passphrase|secret|token|credentials?|(?:api|private|secret|access|encryption|signing|master|app|jwt)[_.-]?keys?(?:[_.-]?base)?|[_.-](?:pass|pwd|salt))(?:[_.-]?(?:base64|b64|hex|pem))?$/i;
 /** Any other kind of key, such as `MAINTENANCE_KEY` or `stripeKey`. */
 const keyName = /(?:[_-](?:key|KEY)|[a-z\d_-]Key)$/;
 /** Keys that are published, or that identify data. */

@@ -145,6 +145,8 @@ describe('a .env file', () => {
       'JDBC=jdbc:mysql://db/a?user=a&password=b',
       'MSSQL=Server=db; Password=b',
       'STRIPE_KEY=sk_live_x',
+      'API_KEYS=x,y',
+      'jwt.key=x',
     ];
     const others = [
       'TOKEN_TTL=5',
