@@ -2,7 +2,10 @@ import { isSealed } from '../secrets/sealed-text.js';
 
 /** Only the end of a name counts, so that `TOKEN_TTL` and `PASSWORD_MIN_LENGTH` do not. */
 const secretName =
-  /(?:passwords?|passwd|passphrase|secret|token|credentials?|(?:api|private|secret|access|encryption|signing|master|app|jwt)[_.-]?keys?(?:[_.-]?base)?|[_.-](?:pass|pwd|salt))(?:[_.-]?(?:base64|b64|hex|pem))?$/i;
+  /(?:passwords?|passwd|passphrase|secrets?|token|credentials?|(?:api|private|secret|access|encryption|signing|master|app|jwt)[_.-]?keys?(?:[_.-]?base)?|[_.-](?:pass|pwd?|salt))$/i;
+/** A suffix that says which secret it is, or how it is encoded, as in `JWT_SECRET_OLD`. */
+const qualifier =
+  /(?:[_.-]?(?:base64|b64|hex|pem|v?\d{1,2})|[_.-](?:old|new|previous|current|ro|rw|dev|test|staging|prod|production))$/i;
 /** Any other kind of key, such as `MAINTENANCE_KEY` or `stripeKey`. */
 const keyName = /(?:[_-](?:key|KEY)|[a-z\d_-]Key)$/;
 /** Keys that are published, or that identify data. */
@@ -15,6 +18,8 @@ const secretValues = [
   // A parameter of a URL or a connection string.
   /[?&;]\s*(?:password|pwd|(?:client_)?secret|(?:access_)?token|api_?key|AccountKey)=[^&;\s]/i,
   /PRIVATE KEY-----/,
+  /^Bearer [\w.~+/-]{8}/,
+  /^https:\/\/hooks\.slack\.com\/services\//,
   // The keys of Stripe, GitHub, GitLab and Slack.
   /^(?:[sr]k_(?:live|test)_|whsec_|ghp_|github_pat_|glpat-|xox[bp]-)\w/,
 ];
@@ -22,7 +27,8 @@ const secretValues = [
 const distinctiveLength = 8;
 
 export function isSecretName(name: string): boolean {
-  return secretName.test(name) || (keyName.test(name) && !openKeyName.test(name));
+  const stem = name.replace(qualifier, '');
+  return secretName.test(stem) || (keyName.test(stem) && !openKeyName.test(stem));
 }
 
 /** True for cleartext whose name or value looks like a credential. */

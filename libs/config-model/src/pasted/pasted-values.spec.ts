@@ -147,11 +147,18 @@ describe('a .env file', () => {
       'STRIPE_KEY=sk_live_x',
       'API_KEYS=x,y',
       'jwt.key=x',
+      'DB_PASSWORD_PROD=x',
+      'JWT_SECRET_V2=x',
+      'db.password2=x',
+      'DB_PW=x',
+      'AUTHORIZATION=Bearer abcdefgh',
+      'ALERTS=https://hooks.slack.com/services/T0/B0/x',
     ];
     const others = [
       'TOKEN_TTL=5',
       'JWT_PUBLIC_KEY_BASE64=x',
       'BYPASS=x',
+      'TOKEN_RENEW=x',
       'STRIPE_PUBLIC=pk_live_x',
       'RESET_URL=https://a/reset?token=',
       'SECRET=',
