@@ -24,6 +24,13 @@ describe('convertDocument', () => {
     });
   });
 
+  it.each(['\n', '\r\n'])('rejects properties with Spring profiles (%#)', (lineEnding) => {
+    const content = ['a=1', '#---', 'spring.config.activate.on-profile=prod', 'a=2'].join(lineEnding);
+    expect(() => convertDocument({ format: 'properties', content })).toThrow(
+      /Spring profiles.*split the file/,
+    );
+  });
+
   it('replaces single carriage returns in YAML, which the YAML library reads as text', () => {
     expect(convertDocument({ format: 'yaml', content: 'a: 1\rb: 2\r\n' }).content).toBe('a: 1\nb: 2\r\n');
   });

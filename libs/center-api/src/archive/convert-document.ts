@@ -36,6 +36,11 @@ const invisibleSpace = /[\u00A0\u200B\uFEFF]/;
 /** The properties parser would read each line of a JSON document as a key. */
 const jsonStart = /^\s*(?:\{\s*["}]|\[\s*[{"\]])/;
 
+/** Spring reads the comment `#---` as the start of another document, which a key limits to a profile. */
+function hasSpringProfiles(properties: string): boolean {
+  return /^[#!]---\s*$/m.test(properties) && /^[ \t]*spring\.config\.activate\./m.test(properties);
+}
+
 /**
  * @param wasReleased true for an export. It keeps the values that its readers saw.
  * @throws DocumentRejection
@@ -46,6 +51,10 @@ export function convertDocument(given: DocumentText, wasReleased = false): Conve
   if (!wasReleased) checkNoNul(given.content);
   if (!wasReleased && format === 'properties' && jsonStart.test(given.content))
     throw new DocumentRejection('it contains JSON, not properties; give it the extension .json');
+  if (!wasReleased && format === 'properties' && hasSpringProfiles(given.content))
+    throw new DocumentRejection(
+      "it has Spring profiles, whose values would replace each other; split the file at each '#---', and import each part into its environment",
+    );
   // The YAML library, which the steps below use, does not treat a single carriage return as a line ending.
   const content = format === 'yaml' ? given.content.replace(/\r(?!\n)/g, '\n') : given.content;
   const first = problemOf(format, content);
