@@ -5,7 +5,7 @@ import { PipelineRun } from '../parts/author.js';
 import { When } from '../parts/when.js';
 import { useTexts } from '../texts/texts.js';
 
-const stepTexts = {
+export const stepTexts = {
   requested: 'approvalRequestedBy',
   approved: 'approvalApprovedBy',
   rejected: 'approvalRejectedBy',

@@ -8,10 +8,12 @@ import { useTexts } from '../texts/texts.js';
 export function AddKey({
   checker,
   add,
+  onChange,
   onClose,
 }: {
   readonly checker: KeyChecker;
   readonly add: (path: string, text: string) => Promise<unknown>;
+  readonly onChange: () => void;
   readonly onClose: () => void;
 }) {
   const { say } = useTexts();
@@ -30,7 +32,7 @@ export function AddKey({
     );
   };
   return (
-    <form className="row" style={{ marginBottom: 12 }} onSubmit={submit}>
+    <form className="row" style={{ marginBottom: 12 }} onSubmit={submit} onChange={onChange}>
       <input
         className="field mono"
         style={{ width: 280 }}

@@ -46,7 +46,7 @@ export function PasteValues({
     () => readPaste({ kind, text, chosen, ...expansion }, { format, content }, secrets, inherited),
     [kind, text, chosen, expansion, format, content, secrets, inherited],
   );
-  const { changes, keys, error } = reading;
+  const { changes, keys, truncated = [], error } = reading;
   const count = changes.filter(
     ({ after, isSecret, secretChange }) =>
       after !== undefined || (isSecret === true && secretChange !== 'removed'),
@@ -85,11 +85,11 @@ export function PasteValues({
         <LostValues reading={reading} />
         <PasteSecrets keys={keys} choose={setChosen} />
         <Diff name="" changes={changes} />
-        <SaveFailure error={taking.error} answer={taking.mutate} />
+        {truncated.length === 0 && <SaveFailure error={taking.error} answer={taking.mutate} />}
         <div className="row">
           <WriteButton
             className="button primary"
-            disabled={changes.length === 0 || taking.isPending}
+            disabled={changes.length === 0 || truncated.length > 0 || taking.isPending}
             onClick={() => taking.mutate({})}
           >
             {say('takeValues', { count })}

@@ -23,7 +23,7 @@ import { type Needs, WriteButton } from '../parts/write-button.js';
 import { EncryptedNotice } from '../secrets/encrypted-notice.js';
 import { AddSecret } from '../secrets/secret-actions.js';
 import { useViolationsAt } from '../preflight/use-preflight.js';
-import { SaveFailure } from '../secrets/secret-question.js';
+import { needsAnswer, SaveFailure } from '../secrets/secret-question.js';
 import { useTexts } from '../texts/texts.js';
 import { ago } from '../texts/time.js';
 import { AddKey } from './add-key.js';
@@ -66,6 +66,10 @@ export function ValueTable({ name, state }: ValueTableProps) {
   const shown = rows.filter(
     (row) => (!isChangedOnly || row.change !== undefined) && isMatch(row, filter.toLowerCase()),
   );
+  // An answer repeats the rejected edit, which would save what the form no longer shows.
+  const withdrawQuestion = (): void => {
+    if (needsAnswer(refusal)) reset();
+  };
   const close = (): void => {
     if (refusal !== null) reset();
     setOpened(undefined);
@@ -101,6 +105,7 @@ export function ValueTable({ name, state }: ValueTableProps) {
       {opened === 'add' && (
         <AddKey
           checker={checker}
+          onChange={withdrawQuestion}
           onClose={close}
           add={(path, text) => {
             const isText = keepsJsonAsText(name.namespace, effective ?? document)(path, text);

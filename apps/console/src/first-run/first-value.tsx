@@ -1,6 +1,6 @@
 import { CenterError } from '@conclave/center-api';
 import { useMutation, useQuery } from '@tanstack/react-query';
-import { Link } from '@tanstack/react-router';
+import { Link, Navigate } from '@tanstack/react-router';
 import { type FormEvent, useState } from 'react';
 import { authorName, center, read, rememberAuthor } from '../center.js';
 import { NarrowTitle } from '../parts/narrow-title.js';
@@ -47,6 +47,14 @@ export function FirstValue() {
   const { data: envs = [] } = useQuery(read.envs());
   // A new environment needs the role for every app.
   const scope = { env: '*', app: envs.some(({ name }) => name === first.env) ? first.app : '*' };
+  // The next page and its sample print the value.
+  if (making.isSuccess && making.variables.encrypt !== undefined)
+    return (
+      <Navigate
+        to="/$env/$app/$namespace"
+        params={{ env: first.env, app: first.app, namespace: first.namespace }}
+      />
+    );
   if (making.isSuccess) return <FirstInstance first={first} />;
   const submit = (event: FormEvent): void => {
     event.preventDefault();

@@ -7,7 +7,8 @@ export const bringingEn = {
   pasteEncryptHint:
     'Select the values to encrypt before they are stored. Instances decrypt them with CONCLAVE_SECRET_KEY.',
   pasteRepeated: 'Repeated names keep their last value: {{names}}',
-  pasteTruncated: 'An unquoted # starts a comment. If it belongs to the value, add quotes: {{names}}',
+  pasteTruncated:
+    'An unquoted # would cut off a value. Put the value in quotes, or a space before the comment: {{names}}',
   pasteUnbraced: 'References without braces are not expanded: {{names}}',
   pasteLeftOut: 'Left out, because an empty or missing value could replace a secret: {{names}}',
   pasteUnresolved: '$NAME is not expanded where the text does not set that name: {{names}}',
@@ -39,7 +40,7 @@ export const bringingZh: Readonly<Record<keyof typeof bringingEn, string>> = {
   pasteEncrypt: '要加密的值',
   pasteEncryptHint: '勾选的值会先加密再存储。实例使用 CONCLAVE_SECRET_KEY 解密。',
   pasteRepeated: '以下名称重复出现，将使用最后一个值：{{names}}',
-  pasteTruncated: '引号外的 # 表示注释开始。如果它是值的一部分，请加上引号：{{names}}',
+  pasteTruncated: '引号外的 # 会截断值。请给值加上引号，或在注释前加一个空格：{{names}}',
   pasteUnbraced: '不带花括号的引用不会展开：{{names}}',
   pasteLeftOut: '以下键已跳过，因为空值或缺失的值可能覆盖加密的值：{{names}}',
   pasteUnresolved: '文本中未定义的 $NAME 不会展开：{{names}}',

@@ -1,5 +1,6 @@
 import {
   type ActivityEntry,
+  decisionsOf,
   type FleetEvent,
   type JobEvent,
   type TimelineFleet,
@@ -12,6 +13,7 @@ import { Link } from '@tanstack/react-router';
 import { Fragment, type ReactElement, type ReactNode } from 'react';
 import { Deed } from '../activity/deed.js';
 import { RequestTitle, tones } from '../approval/approval-links.js';
+import { stepTexts } from '../approval/request-history.js';
 import { firstNames } from '../home/fleet-lines.js';
 import { shortName } from '../instances/short-name.js';
 import { Author, PipelineRun } from '../parts/author.js';
@@ -194,13 +196,13 @@ function Rollout({ scope: { env, app }, row }: Props<TimelineRollout>): ReactEle
 
 function Request({ scope: { env }, row: { at, request } }: Props<TimelineRequest>): ReactElement {
   const { say } = useTexts();
-  const { id, state, requested, decided } = request;
+  const { id, state, requested } = request;
   const details = (
     <>
       {say('approvalRequestedBy', { name: requested.by.name })}
       <PipelineRun by={requested.by} />
       {requested.comment && ` · ${requested.comment}`}
-      {decided && ` · ${say('approvalDecidedBy', { name: decided.by.name })}`}
+      {decisionsOf(request).map((each) => ` · ${say(stepTexts[each.state], { name: each.by.name })}`)}
     </>
   );
   return (

@@ -103,9 +103,17 @@ export function secretStories(ui: ProductionConsole): void {
     await page.getByLabel('Key', { exact: true }).fill('tablePassword');
     await page.getByLabel('Value', { exact: true }).fill('hunter1');
     await page.keyboard.press('Enter');
+    // An answer would save the earlier value, so a correction withdraws the question.
+    await ui.button('Encrypt and save').waitFor();
+    await page.getByLabel('Value', { exact: true }).fill('hunter3');
+    await ui.button('Encrypt and save').waitFor({ state: 'hidden' });
+    await page.keyboard.press('Enter');
     await answer('tablePassword', 'Encrypt and save');
 
     await ui.button(/Paste/).click();
+    await page.locator('textarea').fill('PAGE_TOKEN=op#en');
+    await ui.text(/would cut off a value/).waitFor();
+    expect(await ui.button('Add 1 value to draft').isDisabled()).toBe(true);
     await page.locator('textarea').fill('PAGE_TOKEN=open');
     await ui.button('Add 1 value to draft').click();
     await answer('PAGE_TOKEN', 'Save as cleartext');
