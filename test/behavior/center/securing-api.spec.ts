@@ -142,7 +142,10 @@ describe('the token of an app', () => {
 
   it('gets no access to a private namespace through a public one that extends it', async () => {
     await root.createNamespace('base', { name: 'internal' });
-    await root.editDraft({ env, app: 'base', namespace: 'internal' }, { set: { password } });
+    await root.editDraft(
+      { env, app: 'base', namespace: 'internal' },
+      { set: { password }, cleartextPaths: ['password'] },
+    );
     const draft = { content: 'common: again\n', seen: '0', extends: ['base/internal'] };
     await root.saveDraft({ env, app: 'base', namespace: 'main' }, draft);
     await root.release({
