@@ -39,12 +39,14 @@ it.skipIf(postgresPrograms === undefined)(
       { env: 'dev', app: 'shop', namespace: 'env' },
       'DB_USER=first',
       'DB_PASSWORD=one',
-      '--cleartext',
+      '--secret',
     );
     const { address } = fixture.member;
+    const appKey = (await fixture.cli('config keys show shop')).stdout.toString().trim();
     const app = new PageProgram(await application(server.port), address, '', {
       NODE_OPTIONS: `--import ${preloadModule('register.js')}`,
       CONCLAVE_URL: `conclave://${address}?env=dev&app=shop&vars=DB_USER,DB_PASSWORD`,
+      CONCLAVE_SECRET_KEY: appKey,
       CONCLAVE_PRELOAD: 'on',
       CONCLAVE_START_TIMEOUT: '60s',
       XDG_CACHE_HOME: fixture.folder(),
