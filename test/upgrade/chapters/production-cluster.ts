@@ -185,8 +185,16 @@ export function productionCluster(commit: string): void {
           // The release returns the stored policy, and the current build the effective one.
           const env = /^\/api\/v1\/envs\/([^/]+)\/policy/.exec(path)?.[1];
           const effective = { body: { rollbackOnFailure: env === 'prod', pauseOnWorseRequests: true } };
-          expect(actual, path).toMatchObject(env === undefined ? expected : effective);
+          expect(actual, path).toMatchObject(env === undefined ? withAppliedChanges(expected) : effective);
         }, patience);
+    }
+
+    /** Only the current build shows the changes of the applied request. */
+    function withAppliedChanges(view: object): object {
+      const { body } = view as { readonly body?: { readonly state?: string; readonly diffs?: unknown } };
+      if (body?.state !== 'used' || body.diffs === undefined) return view;
+      const diffs = [{ changes: [{ path: 'retry.max', before: 3, after: 4 }] }];
+      return { ...view, body: { ...body, diffs } };
     }
 
     it('keeps the lock and the leadership of its SDK through the rolling upgrade', async () => {

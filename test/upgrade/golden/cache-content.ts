@@ -89,7 +89,7 @@ export async function startApplication(start: Start): Promise<unknown> {
     timeout: 120_000,
     env: {
       CONCLAVE_URL: `conclave://${endpoints.join(',')}?${query}`,
-      CONCLAVE_SCHEMA: 'schema.cjs',
+      ...(entryPoint === 'preload' && { CONCLAVE_SCHEMA: 'schema.cjs' }),
       CONCLAVE_START_TIMEOUT: timeout,
       XDG_CACHE_HOME: cacheHome,
       EXIT_CODE: String(exitCode),
