@@ -1,6 +1,6 @@
 import { disableDebugSignal, load } from './built-modules.mjs';
 import { isClientCommand, normalize } from './command-line.mjs';
-import { currentGetBundle } from './member-bundle.mjs';
+import { currentConfigBundle, currentGetBundle } from './member-bundle.mjs';
 import { ignoreClosedPipes } from './output.mjs';
 import { serve } from './server-command.mjs';
 
@@ -12,6 +12,8 @@ export async function main(argv) {
   if (words[0] === 'server') return serve(words);
   ignoreClosedPipes();
   if (words[0] === 'config' && words[1] === 'get') return (await loadGet()).runGetCommand(words);
+  const configBundle = words[0] === 'config' ? currentConfigBundle() : undefined;
+  if (configBundle !== undefined) return requireBundle(configBundle).runConfigCommand(words);
   if (isClientCommand(words)) return (await load.client()).runClientCommand(words);
   return (await import('./local-program.mjs')).runLocalCommand(words);
 }
@@ -19,7 +21,11 @@ export async function main(argv) {
 /** @returns {ReturnType<typeof load.configGet>} */
 async function loadGet() {
   const bundle = currentGetBundle();
-  if (bundle === undefined) return load.configGet();
+  return bundle === undefined ? load.configGet() : requireBundle(bundle);
+}
+
+/** @param {URL} bundle */
+function requireBundle(bundle) {
   // `import()` would scan the whole file for its exports, which doubles the command's CPU time.
   const { createRequire } = process.getBuiltinModule('node:module');
   return createRequire(bundle)(process.getBuiltinModule('node:url').fileURLToPath(bundle));

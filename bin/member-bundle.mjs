@@ -1,4 +1,4 @@
-// The bundles of a member and of `conclave config get`. scripts/bundle-member.mjs creates them from tsc's output.
+// The bundles of a member and of `conclave config`. scripts/bundle-member.mjs creates them from tsc's output.
 import { statSync } from 'node:fs';
 
 const repository = new URL('../', import.meta.url);
@@ -8,6 +8,7 @@ const projects = [
   'libs/grpc',
   'libs/protocol',
   'libs/center-api',
+  'libs/client',
   'libs/config-model',
 ];
 const inputs = inputsOf(projects);
@@ -20,6 +21,10 @@ const bundleStamp = `${bundleFolder}/package.json`;
 export const getBundle = 'dist/cli/config-get.cjs';
 const getInputs = inputsOf(['apps/cli', 'libs/center-api', 'libs/config-model']);
 
+/** All other `config` commands. Only a checkout has this file, because the package's whole CLI is bundled. */
+export const configBundle = 'dist/cli/config.cjs';
+const configInputs = [...getInputs, ...inputsOf(['libs/client', 'libs/grpc', 'libs/protocol'])];
+
 /** The entry of the member's bundle. Undefined when there is no bundle, or when something was built after it. */
 export function currentBundle(root = repository) {
   return isCurrent(bundleStamp, inputs, root) ? new URL(`${bundleFolder}/main.mjs`, root) : undefined;
@@ -28,6 +33,11 @@ export function currentBundle(root = repository) {
 /** The same for the bundle of `conclave config get`. */
 export function currentGetBundle(root = repository) {
   return isCurrent(getBundle, getInputs, root) ? new URL(getBundle, root) : undefined;
+}
+
+/** The same for the bundle of the other `config` commands. */
+export function currentConfigBundle(root = repository) {
+  return isCurrent(configBundle, configInputs, root) ? new URL(configBundle, root) : undefined;
 }
 
 /**

@@ -10,7 +10,9 @@ export async function serve(words) {
   const { flagHelp, productVersion, runServer, serverVersion } = await load.server();
   if (argv.some((word) => /^--?(h|help)$/.test(word))) {
     ignoreClosedPipes();
-    process.stdout.write(`Usage: conclave server [--flag=value …]\n\n${flagHelp()}\n`);
+    const introduction =
+      "Usage: conclave server [--flag=value …]\n\nrun a cluster member; accepts etcd's flags";
+    process.stdout.write(`${introduction}\n\n${flagHelp()}\n`);
   } else if (argv.some((word) => /^--?version$/.test(word))) {
     ignoreClosedPipes();
     process.stdout.write(`conclave ${productVersion} (etcd ${serverVersion})\n`);

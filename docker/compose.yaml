@@ -26,7 +26,7 @@ x-member: &member
     CONCLAVE_BACKUP_INTERVAL: 1h
     CONCLAVE_BACKUP_KEEP: '24'
 
-# Restores the file RESTORE_FILE of the backups volume into empty data volumes. See docs/operations/containers.md.
+# Restores the file RESTORE_FILE of the backups volume into empty data volumes. See docs/operations/backup.md.
 x-restore: &restore
   <<: *container
   profiles: [restore]

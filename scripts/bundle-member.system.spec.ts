@@ -22,9 +22,11 @@ function smallCheckout(): string {
   for (const folder of ['bin', 'scripts'])
     cpSync(join(repository, folder), join(root, folder), { recursive: true });
   symlinkSync(join(repository, 'node_modules'), join(root, 'node_modules'));
-  for (const folder of ['apps/server/src', 'apps/server/dist', 'apps/cli/dist'])
+  for (const folder of ['apps/server/src', 'apps/server/dist/supervisor', 'apps/cli/dist'])
     mkdirSync(join(root, folder), { recursive: true });
+  writeFileSync(join(root, 'apps/server/dist/supervisor/member-center.js'), 'console.log("center");');
   writeFileSync(join(root, 'apps/cli/dist/get-main.js'), 'console.log("get");');
+  writeFileSync(join(root, 'apps/cli/dist/config-main.js'), 'console.log("config");');
   writeFileSync(join(root, 'apps/server/dist/main.js'), 'export const load = () => import("./late.js");');
   return root;
 }

@@ -14,7 +14,7 @@ describe.each(['/home/a b/conclave', '/home/.work/apps/conclave', '/srv/apps/sho
 
     it.each([
       'apps/server/src/engine/raft/log.spec.ts',
-      'apps/console/src/base-path.ts',
+      'apps/console/src/data/base-path.ts',
       'libs/client/src/nest/.nest-page-1/billing.config.ts',
       'test/members/relay.ts',
       'dist/samples/main.ts',

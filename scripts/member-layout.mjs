@@ -49,10 +49,10 @@ export async function writeMember(dir, fileOf, write) {
 const placedModules = /[/\\](?:lmdb[/\\]native|center-supervisor)\.[jt]s$/;
 
 /** A plugin of rolldown. Each of these modules looks beside `placeOf(its file)`, a path from the bundle. */
-export function placedAt(placeOf) {
+export function placedAt(placeOf, modules = placedModules) {
   const handler = (code, file) => {
     const place = `new URL(${JSON.stringify(placeOf(file))}, import.meta.url).href`;
     return { code: code.replaceAll('import.meta.url', place), map: null };
   };
-  return { name: 'placed-at', transform: { filter: { id: placedModules }, handler } };
+  return { name: 'placed-at', transform: { filter: { id: modules }, handler } };
 }

@@ -1,23 +1,28 @@
 // Stages @conclave/client for publication: one source as ES modules and as CommonJS, with declarations for both, and the
 // libraries of this repository inside, which are not published.
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { join, posix, resolve } from 'node:path';
+import { join, posix } from 'node:path';
 import { bundle, packageOf } from './pack-bundle.mjs';
+import { lateCron, stageCron } from './pack-cron.mjs';
 import { packDeclarations } from './pack-declarations.mjs';
 import { writeMetadata } from './pack-metadata.mjs';
+import { separateRxjsImports } from './pack-rxjs.mjs';
+import { yamlAlias } from './yaml-alias.mjs';
 
 const source = 'libs/client';
 /**
- * The YAML parser is inside, from its ES modules, of which the bundle keeps what is used. As a package of many files it takes longer
- * to load than all the rest, and loading it late by name is what bundlers of applications do not see.
+ * The YAML parser is inside. As a package of many files it takes longer to load than all the rest, and bundlers of
+ * applications do not see a package that is loaded late by name.
  */
-const alias = { yaml: resolve('node_modules/yaml/browser/index.js') };
+const alias = yamlAlias;
 
 /** These await at their top level, so they exist only as ES modules. They export nothing. */
 const programs = {
   register: join(source, 'src/preload/register.ts'),
   'conclave-check': join(source, 'src/preload/conclave-check.ts'),
 };
+/** Every start would parse the doc comments. Editors read them from the declarations, and debuggers from the source maps. */
+const layout = { comments: { jsdoc: false } };
 const requiredPreload =
   "throw new Error('@conclave/client/register must wait for the store, which require cannot do; use node --import, also for CommonJS');\n";
 
@@ -33,11 +38,13 @@ export async function stageClient(folder, repository) {
     entries.map(({ name, path }) => [name, join(source, 'src', `${path}.ts`)]),
   );
   const external = [/^node:/, ...declared.map((name) => new RegExp(`^${name}(?:/|$)`))];
-  const inside = [];
+  const dir = join(folder, 'dist');
+  const inside = [...(await stageCron(source, dir, bundle))];
   for (const format of ['esm', 'cjs']) {
-    const dir = join(folder, 'dist');
     const all = format === 'esm' ? { ...input, ...programs } : input;
-    inside.push(...(await bundle({ input: all, format, external, alias, keepsRequire: true, dir })).inside);
+    const plugins = format === 'esm' ? [lateCron, separateRxjsImports()] : [lateCron];
+    const options = { input: all, format, external, alias, plugins, keepsRequire: true, dir, layout };
+    inside.push(...(await bundle(options)).inside);
   }
   const imported = packDeclarations({
     root: join(source, 'dist'),

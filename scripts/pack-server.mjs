@@ -12,6 +12,7 @@ import { bundleLauncher } from './pack-launcher.mjs';
 import { writeMetadata } from './pack-metadata.mjs';
 import { packageFoldersOf } from './pack-sbom.mjs';
 import { processModules, threadModules } from './started-modules.mjs';
+import { yamlAlias } from './yaml-alias.mjs';
 
 const source = 'apps/server';
 const cliSources = 'apps/cli/src';
@@ -78,6 +79,7 @@ async function bundleCommands(program, dir) {
   const input = { ...flat([embedded, ...started]), ...Object.fromEntries([...commands, ...packages]) };
   const options = {
     external: [/^node:/],
+    alias: yamlAlias,
     plugins: [absentPackages, bundledPreloading, lmdbLibrary, swaggerPages, yamlParser('.')],
     dir,
     keepsOrder: true,

@@ -53,7 +53,7 @@ for (const entry of project.children ?? []) {
   entry.name = specifier;
   // The preload has no exports, so its page would be empty.
   if (entry.name.endsWith('/register')) {
-    const text = `The preload has no exports. Load it with \`node --import ${entry.name}\`, as [the manual](${base}reference/preload.html) describes.`;
+    const text = `The preload has no exports. Load it with \`node --import ${entry.name}\`, as [the manual](${base}guides/variables.html) describes.`;
     entry.comment = new Comment([{ kind: 'text', text }]);
   }
 }

@@ -1,6 +1,7 @@
 # Alert rules for Conclave. Scrape each cluster as one job whose name contains "conclave".
 # The job filter keeps these rules away from etcd, which exports the same etcd_ metrics.
 # Give the target of each standalone config center the label standalone="center", so that it does not count as a member.
+# The manual has the next step for each alert, in docs/operations/monitoring.md#alerts.
 groups:
   - name: conclave-availability
     rules:
@@ -77,7 +78,7 @@ groups:
         expr: conclave_server_data_damaged{job=~".*conclave.*"} > 0 or increase(conclave_server_data_damage_total{job=~".*conclave.*"}[1h]) > 0
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.instance }} has found damaged data. Check its log and disk. If no member is sound, restore a backup.'
+          summary: '{{ $labels.instance }} has found damaged data. Check its log and disk. If every member is damaged, restore a backup.'
       - alert: ConclaveMemberDiverged
         expr: conclave_server_integrity{job=~".*conclave.*"} > 0
         labels: { severity: warning }

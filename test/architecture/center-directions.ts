@@ -13,7 +13,7 @@ const areas: Readonly<Record<string, readonly string[]>> = {
   activity: ['libsql', 'pg', 'reflect-metadata', 'typeorm'],
   editing: [],
   release: [],
-  application: ['@fastify/static', 'reflect-metadata'],
+  application: ['@fastify/compress', '@fastify/static', 'prom-client', 'reflect-metadata'],
 };
 
 const packages = [

@@ -20,7 +20,6 @@ const foundation = [
   'connection',
   'operator/arguments.ts',
   'operator/byte-output.ts',
-  'duration.ts',
   'editor.ts',
   'exit-codes.ts',
   'failure-report.ts',

@@ -26,7 +26,13 @@ let sources: readonly SourceFile[] | undefined;
 export function readSources(): readonly SourceFile[] {
   return (sources ??= ['apps', 'libs', 'test']
     .flatMap((folder) => walk(join(repositoryRoot, folder)))
+    .filter((file) => file.endsWith('.ts'))
     .map(readSource));
+}
+
+/** Reads the console's sources, including its components. */
+export function readConsoleSources(): readonly SourceFile[] {
+  return walk(join(repositoryRoot, 'apps/console/src')).map(readSource);
 }
 
 function walk(folder: string): string[] {
@@ -34,7 +40,7 @@ function walk(folder: string): string[] {
     if (entry.isDirectory()) {
       return ['node_modules', 'dist', 'generated'].includes(entry.name) ? [] : walk(join(folder, entry.name));
     }
-    return entry.name.endsWith('.ts') ? [join(folder, entry.name)] : [];
+    return /\.tsx?$/.test(entry.name) ? [join(folder, entry.name)] : [];
   });
 }
 
@@ -49,7 +55,7 @@ function readSource(file: string): SourceFile {
     get ast() {
       return (ast ??= ts.createSourceFile(path, text, ts.ScriptTarget.ES2023, true));
     },
-    isSpec: /\.(spec|contract|fixture)\.ts$/.test(path) || isUnpublishedTesting(path),
+    isSpec: /\.(spec|contract|fixture)\.tsx?$/.test(path) || isUnpublishedTesting(path),
     get imports() {
       return (imports ??= importsOf(this.ast, path));
     },

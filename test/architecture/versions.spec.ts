@@ -12,6 +12,8 @@ const manifests = ['apps/center', 'apps/server']
 const installGuides = [
   'apps/server/README.md',
   'docs/getting-started/installation.md',
+  'docs/operations/backup.md',
+  'docs/operations/maintenance.md',
   'docs/operations/production.md',
   'libs/client/README.md',
 ];
@@ -25,8 +27,7 @@ it.each<readonly [string, RegExp]>([
   expect([...new Set(read(path).match(versions))]).toEqual([version]);
 });
 
-it('CHANGELOG.md has a section for the current version, unless it starts after that version', () => {
-  const lastVersionBeforeChangelog = '0.6.0';
+it('CHANGELOG.md has a section for the current version', () => {
   const newest = /(?<=^## )(?!Unreleased$).+/m.exec(read('CHANGELOG.md'))?.[0];
-  expect(newest ?? lastVersionBeforeChangelog).toBe(version);
+  expect(newest).toBe(version);
 });

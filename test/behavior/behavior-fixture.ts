@@ -180,7 +180,8 @@ export class BehaviorFixture {
     return member;
   }
 
-  private get environment(): NodeJS.ProcessEnv {
+  /** The variables that point a command at this fixture. */
+  get environment(): NodeJS.ProcessEnv {
     return { CONCLAVE_CENTER_URL: this.url, CONCLAVE_ENDPOINTS: this.member.address, CONCLAVE_AUTHOR: 'Ann' };
   }
 }

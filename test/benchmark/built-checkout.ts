@@ -6,6 +6,8 @@ export interface BuiltCheckout {
   /** The path of the executable. */
   readonly program: string;
   readonly sdkUrl: string;
+  /** The folder of the SDK as it is published. */
+  readonly packedSdk: string;
 }
 
 /** @throws when the folder has not been built. */
@@ -15,5 +17,5 @@ export function builtCheckout(folder: string): BuiltCheckout {
     if (!existsSync(file)) throw new Error(`${file} is missing; name the folder of a built checkout`);
     return file;
   });
-  return { program, sdkUrl: pathToFileURL(sdk).href };
+  return { program, sdkUrl: pathToFileURL(sdk).href, packedSdk: resolve(folder, 'dist/packages/client') };
 }

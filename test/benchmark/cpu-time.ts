@@ -22,6 +22,12 @@ export function cpuTimeOf(pids: readonly number[]): CpuTime {
   return { total, kernel };
 }
 
+/** The CPU time of this process's children that have exited. */
+export function childrenCpuMs(): number {
+  const [user, system] = readFileSync('/proc/self/stat', 'utf8').split(') ')[1].split(' ').slice(13, 15);
+  return ((Number(user) + Number(system)) * microsecondsPerTick) / 1_000;
+}
+
 /** The time of all cores since boot. Idle time includes waiting for the disk. NaN except on Linux. */
 export function coreTicks(): { idleTicks: number; allTicks: number } {
   if (process.platform !== 'linux') return { idleTicks: Number.NaN, allTicks: Number.NaN };

@@ -50,9 +50,15 @@ export async function h2load(load: Load): Promise<LoadResult> {
   }
 }
 
-/** Sends GET requests over HTTP/1. */
-export async function h1load(url: string, connections: number, requests: number): Promise<LoadResult> {
-  const flags = ['--h1', `-c${connections}`, `-n${requests}`, url];
+/** Sends requests over HTTP/1: GET, or POST with the content of `bodyFile`. */
+export async function h1load(
+  url: string,
+  connections: number,
+  requests: number,
+  bodyFile?: string,
+): Promise<LoadResult> {
+  const body = bodyFile === undefined ? [] : ['-d', bodyFile];
+  const flags = ['--h1', `-c${connections}`, `-n${requests}`, ...body, url];
   return parse(await run('h2load', flags, { warmUpSeconds: 0, seconds: 0 }));
 }
 

@@ -12,6 +12,8 @@ import { measureTokenRestart } from './capacity/token-restart.js';
 import { type ClusterEffort, type ClusterFigures, measureCluster } from './cluster/cluster.js';
 import { printCosts } from './costs/costs.js';
 import { etcdVersion } from './etcd-version.js';
+import { featureTables } from './features/feature-tables.js';
+import { type FeatureFigures, measureFeatures } from './features/features.js';
 import { latencyShapes, measureLatency } from './latency/latency.js';
 import { measureMillionKeys } from './million-keys.js';
 import { compareMix, headlineRows, mixSettings } from './mix/mix.js';
@@ -51,6 +53,9 @@ const usage = `npm run bench -- [options]
                                preload, its CPU time against an import of the SDK
   --only=costs                 lock hand-offs over the latest release, and costs that must not grow with the fleet;
                                --shape takes hand-off, center, clients or processes
+  --only=features              each feature through the API, the SDK, the console and the CLI, at the usual size and at ten
+                               times that, and the targets for large documents; --shape takes a list of parts of
+                               row names, such as Target, CLI or promote; --against adds another build
   --only=takeover              the time until a successor leads after a crash, next to a PostgreSQL advisory lock
   --only=counting              CPU time per request of a Nest application, with and without Conclave
   --only=lock-names            a member's heap after 165,000 lock names
@@ -64,6 +69,8 @@ const usage = `npm run bench -- [options]
   --etcd=PATH                  the etcd executable of all parts, default etcd on the PATH
   --against=FOLDER             instead of all parts: requests, watch, SDK and keys against another built checkout;
                                with --shape=scan, puts and ranges while this build scans its data
+  --seed=N                     generates the documents of features, default 1
+  --node=PATH                  the Node.js executable of the applications in features, default this one
   --backup-volume=FOLDER       where --only=backup writes its backups; by default on the data disk
   --shape=TEXT                 only rows whose name contains this
   --members=3                  three members get the mix, by default one
@@ -71,7 +78,7 @@ const usage = `npm run bench -- [options]
   --tls                        mix, latency, failover, freeze, fleet, lock-names and token-restart go over TLS
   --user                       those, and profile and start run as a user with 20 permissions
   --rounds=N                   alternating rounds per figure, default 5; for latency, freeze, takeover and fleet 7; for costs 15;
-                               for token-restart 1
+                               for features 3; for token-restart 1
   --seconds=N                  length of a round, default 5; for latency, costs and --against 1, for headline 0.5
   --keys=N                     keys of the parts keys and start, default 1000000
   --kills=N                    kills of a leader, default 50
@@ -87,6 +94,8 @@ const { values } = parseArgs({
     etcd: { type: 'string', default: 'etcd' },
     against: { type: 'string' },
     'backup-volume': { type: 'string' },
+    seed: { type: 'string', default: '1' },
+    node: { type: 'string' },
     shape: { type: 'string', default: '' },
     members: { type: 'string', default: '1' },
     'all-settings': { type: 'boolean', default: false },
@@ -175,6 +184,21 @@ async function sdkFigures(effort: ClusterEffort): Promise<SdkFigures> {
   return figures;
 }
 
+async function featureFigures(): Promise<FeatureFigures> {
+  const figures = await measureFeatures({
+    seed: Number(values.seed),
+    rounds: effortOf({ rounds: 3, seconds: 0 }).rounds,
+    names: values.shape.split(','),
+    scale: values.quick ? 0.1 : 1,
+    against: values.against,
+    node: values.node,
+  });
+  process.stdout.write(`${featureTables(figures)}\n\n`);
+  if ([...figures.growth, ...figures.targets].some(({ failure }) => failure !== undefined))
+    process.exitCode = 1;
+  return figures;
+}
+
 async function crowdFigures(): Promise<void> {
   if (!hasProgram('nginx')) throw new Error('install nginx first (Debian: nginx-light)');
   const limits = await withTargets((targets) => measureCrowd(targets.conclave));
@@ -253,6 +277,7 @@ async function main(): Promise<void> {
     process.stdout.write(`${await measureTakeover(effortOf({ rounds: 7, seconds: 0 }).rounds)}\n\n`);
   if (parts.includes('costs'))
     await printCosts(effortOf({ rounds: 15, seconds: 1 }), values.quick, values.shape);
+  const features = parts.includes('features') ? await featureFigures() : undefined;
   if (parts.includes('crowd')) await crowdFigures();
   await capacityFigures(parts);
   if (parts.includes('users')) await userFigures(effort);
@@ -276,12 +301,13 @@ async function main(): Promise<void> {
     millionKeys,
     cluster,
     sdk,
+    features,
     profiles,
   };
   writeFileSync(join(folder, 'latest.json'), `${JSON.stringify(result, null, 2)}\n`);
 }
 
 if (values.help) process.stdout.write(`${usage}\n`);
-else if (values.against !== undefined)
+else if (values.against !== undefined && values.only !== 'features')
   await compareBuilds(values.against, effortOf({ rounds: 5, seconds: 1 }), keys, values.shape);
 else await main();

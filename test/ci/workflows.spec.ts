@@ -18,6 +18,14 @@ it('has a hosted job for every stage of .ci/run', () => {
   expect(new Set(hosted)).toEqual(new Set(stages.split(' ')));
 });
 
+it.each(['ci.yml', 'nightly.yml'])('runs the jobs of %s on the Node.js version of the image', (name) => {
+  const versionsIn = (path: string): Set<string> =>
+    new Set(readFileSync(path, 'utf8').match(/(?<=\bnode:)\d+/g));
+  const shipped = versionsIn(join(repositoryRoot, 'docker/Dockerfile'));
+  expect(shipped.size).toBe(1);
+  expect(versionsIn(join(folder, name))).toEqual(shipped);
+});
+
 describe.runIf(hasProgram('actionlint'))('actionlint', () => {
   it.each(readdirSync(folder))('accepts %s', async (name) => {
     const { code, stdout, stderr } = await runCommand('actionlint', [join(folder, name)]);

@@ -1,13 +1,14 @@
 import { existsSync } from 'node:fs';
 import { type ConclaveClient, createClient, type LeaderInfo } from '@conclave/client';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { readSection } from '../docs/markdown.js';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { useSamples } from '../docs/samples.js';
+import { shopScope } from '../e2e/sdk/shop-url.js';
 import { runCommand } from '../e2e/server/command.js';
 import { MemberCluster } from '../members/member-cluster.js';
 import { hasProgram } from '../members/member-process.js';
 import { bytes, ok, patience, QueueSubject, statusOf } from './queue-subject.js';
 
-const guide = readSection('docs/reference/locks.md', 'Other languages');
+const samples = await useSamples('locks-etcd');
 const python = '/usr/bin/python3';
 
 describe('a caller of the Lock and Election services and the SDK at another member', () => {
@@ -74,22 +75,26 @@ describe('a caller of the Lock and Election services and the SDK at another memb
     subscription.unsubscribe();
   });
 
-  it.skipIf(!hasProgram('etcdctl') || !hasProgram('curl') || !existsSync(python))(
+  it.skipIf(!hasProgram('etcdctl') || !existsSync(python))(
     'share a mutex with the samples of the guide',
     async () => {
-      const samples = [...guide.matchAll(/^```(sh|python)\n([^]*?)^```$/gm)];
-      const held = await sdk.locks.mutex('report').acquire();
-      const runs = samples.map(([, language, code], at) =>
-        runCommand(language === 'sh' ? 'sh' : python, [
-          '-c',
-          code.replaceAll('http://127.0.0.1:2379', cluster.members[at].ownUrl),
-        ]),
-      );
-      await servers[0].untilLength('locks/report', 4);
+      const shop = createClient({ endpoints: [cluster.urls[2]], ...shopScope });
+      onTestFinished(() => shop.close());
+      const name = '/conclave/scopes/dev/shop/locks/report';
+      const held = await shop.locks.mutex('report').acquire();
+      const runs = samples
+        .takeAll()
+        .map(({ language, code }, at) =>
+          runCommand(language === 'sh' ? 'sh' : python, [
+            '-c',
+            code.replaceAll('http://127.0.0.1:2379', cluster.members[at].ownUrl),
+          ]),
+        );
+      await servers[0].untilLength(name, 3);
       await held.release();
       for (const { code, stdout, stderr } of await Promise.all(runs))
         expect([code, String(stdout)], stderr).toEqual([0, 'working\n']);
-      await servers[0].untilLength('locks/report', 0);
+      await servers[0].untilLength(name, 0);
     },
   );
 

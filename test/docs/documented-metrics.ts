@@ -1,4 +1,4 @@
-import { readPage } from './markdown.js';
+import { readSection } from './markdown.js';
 
 export interface DocumentedMetric {
   readonly name: string;
@@ -7,9 +7,9 @@ export interface DocumentedMetric {
   readonly isLate: boolean;
 }
 
-/** The metrics in the reference's tables, and in the lists below them. */
+/** The metrics in the manual's tables, and in the lists below them. */
 export function documentedMetrics(): readonly DocumentedMetric[] {
-  const page = readPage('docs/reference/metrics.md');
+  const page = readSection('docs/operations/monitoring.md', 'Metrics');
   const rows = [...page.matchAll(/^\| `(\w+)`( †|) \| (\w+) \| \S/gm)].map(([, name, late, type]) => ({
     name,
     type,

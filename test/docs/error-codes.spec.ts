@@ -33,11 +33,10 @@ function literalsOf(type: ts.Type): string[] {
 
 /** The possible codes and reasons of each `new CenterError({ code, reason })` in the config center. */
 function thrownErrors(): { codes: string[]; reasons: string[] }[] {
+  // The center shares the check of an edit's condition with the console.
+  const runsInCenter = /^apps\/center\/.*(?<!\.spec)\.ts$|^libs\/center-api\/src\/edit-condition\.ts$/;
   const files = texts
-    .filter(
-      ({ path, text }) =>
-        /^apps\/center\/.*(?<!\.spec)\.ts$/.test(path) && /new CenterError\([^;]*reason/.test(text),
-    )
+    .filter(({ path, text }) => runsInCenter.test(path) && /new CenterError\([^;]*reason/.test(text))
     .map(({ path }) => join(repositoryRoot, path));
   const center = ts.createProgram(files, { noLib: true, noResolve: true, types: [] });
   const types = center.getTypeChecker();

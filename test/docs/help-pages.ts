@@ -30,56 +30,65 @@ function outputsOf(lines: readonly (readonly string[])[]): readonly string[] {
   return (JSON.parse(printed) as string[]).map((output) => output.trimEnd());
 }
 
-/** The commands that only `conclave help aliases` lists, by parent. */
-const unlisted: Readonly<Record<string, readonly string[]>> = { '': ['user'], endpoint: ['status'] };
+type Command = readonly string[];
+type Row = readonly [command: string, description: string];
 
-/** Renders the help of every command. */
-export function commandSections(): string {
-  return sectionsOf([[]]).join('\n');
+/** Renders one table for each group of commands in the help of `conclave` and of `conclave config`. */
+export function commandIndex(): string {
+  const [mainHelp, configHelp] = outputsOf([
+    ['--help', '--all'],
+    ['config', '--help', '--all'],
+  ]);
+  const groups = [
+    ...groupsIn(mainHelp, []),
+    ...groupsIn(configHelp, ['config']).map(({ title, commands }) => ({
+      title: `${title} of conclave config`,
+      commands,
+    })),
+  ];
+  const rows = rowsOf(groups.flatMap(({ commands }) => commands));
+  return groups
+    .map(({ title, commands }) => {
+      const groupRows = rows.splice(0, commands.length).flat();
+      return `## ${title}\n\n${table(['Command', 'Description'], groupRows)}`;
+    })
+    .join('\n');
 }
 
-/** For each command, its section followed by those of its subcommands. */
-function sectionsOf(commands: readonly (readonly string[])[]): readonly string[] {
+function groupsIn(help: string, parent: Command): { title: string; commands: Command[] }[] {
+  return [...help.matchAll(/^((?:\w+ c|C)ommands):\n((?: .*\n?)+)/gm)].map(([, title, listing]) => ({
+    title,
+    commands: (listing.match(/(?<=^ {2})[\w-]+/gm) ?? [])
+      .filter((name) => name !== 'help')
+      .map((name) => [...parent, name]),
+  }));
+}
+
+/** For each command, its row followed by those of its subcommands. */
+function rowsOf(commands: readonly Command[]): Row[][] {
   if (commands.length === 0) return [];
-  const helps = outputsOf(commands.map((command) => [...command, ...helpFlags(command)])).map((help) =>
-    help.replace(/\n\nFor .*: conclave help connection$/, ''),
+  const helps = outputsOf(commands.map((command) => [...command, '--help']));
+  // The subcommands of `config` have their own tables.
+  const children = commands.map((command, at) =>
+    command.join(' ') === 'config' ? [] : groupsIn(helps[at], command).flatMap((group) => group.commands),
   );
-  const children = commands.map((command, at) => subcommandsOf(command, helps[at]));
-  const below = [...sectionsOf(children.flat())];
-  return commands.map((command, at) =>
-    [
-      section(command, helps[at]),
-      ...(command.length === 0 ? topicSections() : []),
-      ...below.splice(0, children[at].length),
-    ].join('\n'),
-  );
+  const below = rowsOf(children.flat());
+  return commands.map((command, at) => [
+    [code(command.join(' ')), cell(descriptionIn(helps[at]))],
+    ...below.splice(0, children[at].length).flat(),
+  ]);
 }
 
-/** Without `--all`, these two list only their daily commands. */
-function helpFlags(command: readonly string[]): readonly string[] {
-  return ['', 'config'].includes(command.join(' ')) ? ['--help', '--all'] : ['--help'];
-}
-
-function subcommandsOf(command: readonly string[], help: string): readonly (readonly string[])[] {
-  const listing = help.match(/^(?:\w+ c|C)ommands:\n(?: .*\n?)+/gm)?.join('') ?? '';
-  return [...(listing.match(/(?<=^ {2})[\w-]+/gm) ?? []), ...(unlisted[command.join(' ')] ?? [])]
-    .filter((name) => name !== 'help' && name !== 'server')
-    .map((name) => [...command, name]);
-}
-
-function topicSections(): readonly string[] {
-  const topics = ['connection', 'aliases'].map((topic) => ['help', topic]);
-  return outputsOf(topics).map((help, at) => section(topics[at], help));
-}
-
-function section(command: readonly string[], help: string): string {
-  const heading = [command.length > 1 ? '###' : '##', 'conclave', ...command].join(' ');
-  return `${heading}\n\n\`\`\`text\n${help}\n\`\`\`\n`;
+/** The description is the paragraph after the usage line. */
+function descriptionIn(help: string): string {
+  return help.split('\n\n')[1];
 }
 
 /** Renders each group of `conclave server --help` as a section. */
 export function flagSections(): string {
-  const [, ...groups] = outputsOf([['server', '--help']])[0].split('\n\n');
+  const groups = outputsOf([['server', '--help']])[0]
+    .split('\n\n')
+    .slice(2);
   return groups.map(flagSection).join('\n');
 }
 

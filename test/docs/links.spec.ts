@@ -1,16 +1,16 @@
-import { existsSync, readdirSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { join, posix } from 'node:path';
 import { expect, it } from 'vitest';
 import { repositoryRoot } from '../members/member-process.js';
-import { anchorOf, type MarkdownNode, parseMarkdown, readPage, textOf } from './markdown.js';
-
-function pagesIn(folder: string): string[] {
-  return readdirSync(join(repositoryRoot, folder), { withFileTypes: true }).flatMap((entry) => {
-    const path = posix.join(folder, entry.name);
-    if (!entry.isDirectory()) return path.endsWith('.md') ? [path] : [];
-    return /^(\..*|node_modules|dist|.*\.etcd)$/.test(entry.name) ? [] : pagesIn(path);
-  });
-}
+import {
+  anchorOf,
+  manualPages,
+  type MarkdownNode,
+  pagesIn,
+  parseMarkdown,
+  readPage,
+  textOf,
+} from './markdown.js';
 
 /** Several tests read every page, and parsing is the slow part. */
 const parsedPages = new Map<string, Promise<MarkdownNode[]>>();
@@ -72,8 +72,7 @@ it('lists every page of the manual in its index', () => {
 });
 
 it('has no link from the manual to a test', async () => {
-  const pages = ['README.md', 'README.zh-CN.md', ...pagesIn('docs')];
-  const links = await Promise.all(pages.map((page) => linksToTests(page, readPage(page))));
+  const links = await Promise.all(manualPages().map((page) => linksToTests(page, readPage(page))));
   expect(links.flat()).toEqual([]);
 });
 

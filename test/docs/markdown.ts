@@ -1,5 +1,5 @@
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { readdirSync, readFileSync } from 'node:fs';
+import { join, posix } from 'node:path';
 import { type ParserOptions } from 'prettier';
 import { parsers } from 'prettier/plugins/markdown';
 import { repositoryRoot } from '../members/member-process.js';
@@ -10,7 +10,23 @@ export interface MarkdownNode {
   readonly value?: string;
   readonly url?: string;
   readonly lang?: string | null;
+  readonly meta?: string | null;
+  readonly position?: { readonly start: { readonly line: number } };
   readonly children?: readonly MarkdownNode[];
+}
+
+/** Lists the Markdown files of a folder and its subfolders, without installed and built ones. */
+export function pagesIn(folder: string): string[] {
+  return readdirSync(join(repositoryRoot, folder), { withFileTypes: true }).flatMap((entry) => {
+    const path = posix.join(folder, entry.name);
+    if (!entry.isDirectory()) return path.endsWith('.md') ? [path] : [];
+    return /^(\..*|node_modules|dist|.*\.etcd)$/.test(entry.name) ? [] : pagesIn(path);
+  });
+}
+
+/** The pages that users read. */
+export function manualPages(): string[] {
+  return ['README.md', 'README.zh-CN.md', ...pagesIn('docs')];
 }
 
 export function readPage(path: string): string {
@@ -76,13 +92,7 @@ export function anchorOf(heading: string): string {
     .replaceAll(' ', '-');
 }
 
-/** The lines of the shell blocks under the heading that starts with `heading`, up to the next heading. */
-export function shellLinesOf(page: string, heading: string): string[] {
-  const section = readPage(page)
-    .split(/\n##+ /)
-    .find((text) => text.startsWith(heading));
-  if (section === undefined) throw new Error(`${page} has no heading "${heading}"`);
-  return [...section.matchAll(/```sh\n([^`]*)\n *```/g)].flatMap(([, block]) =>
-    block!.trim().split(/(?: &&)?\n */),
-  );
+/** Splits a shell sample into its commands. */
+export function shellLines(sample: string): string[] {
+  return sample.trim().split(/(?: &&)?\n */);
 }

@@ -51,8 +51,9 @@ describe('generated interruptions', () => {
   const batches = Array.from({ length: seeds / seedsPerTest }, (_, at) => firstSeed + at * seedsPerTest);
 
   it('cover every Observable of the reference', () => {
-    const page = readFileSync(new URL('../../docs/reference/observables.md', import.meta.url), 'utf8');
-    expect(observableNames).toEqual([...page.matchAll(/^\| `(\S+)` \|/gm)].map(([, name]) => name));
+    const page = readFileSync(new URL('../../docs/reference/sdk.md', import.meta.url), 'utf8');
+    const [table] = /^\| Observable \|[^]*?\n\n/m.exec(page)!;
+    expect(observableNames).toEqual([...table.matchAll(/^\| `(\S+)` \|/gm)].map(([, name]) => name));
   });
 
   it.each(batches)(`P24 P26 P27 keep every rule for ${seedsPerTest} seeds from %d`, async (first) => {

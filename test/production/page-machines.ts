@@ -2,12 +2,12 @@ import { execFileSync } from 'node:child_process';
 import { cpSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
-import { shellLinesOf } from '../docs/markdown.js';
 import { copyPackages, Sandbox, unpack } from '../e2e/packages/sandbox.js';
 import { repositoryRoot } from '../members/member-process.js';
 import { Namespace } from '../robustness/cluster/namespace.js';
 import { keyPrefix, LockWriter, lockWriterSource } from './lock-writer.js';
 import { Machine } from './machine.js';
+import { borrowedCommands } from './page-commands.js';
 import { password } from './team.js';
 
 const tools = {
@@ -31,23 +31,20 @@ const tools = {
   esac`,
 };
 
-/** The commands of a section of a page. One for each machine is repeated for a, b and c. */
-export function commandsOf(heading: string, page = 'docs/operations/production.md'): string[] {
-  return shellLinesOf(page, heading).flatMap((line) =>
-    line.includes('# on each machine')
-      ? ['a', 'b', 'c'].map((name) =>
-          line.replaceAll('NAME', name).replace(/each machine.*/, `${name}.example`),
-        )
-      : line,
-  );
-}
-
 /** Makes `export NAME=$(command)` fail with its command. A shell would ignore that, and export an empty value. */
 function withExitStatus(line: string): string {
   return line.replace(/^export (\w+)=(\$\(.*\))$/, '$1=$2; export $1');
 }
 
-/** A workstation and member machines, on which the commands of the production page run. */
+/** On a busy test machine, a TLS handshake can take longer than the 2 s that a store command allows by default. */
+function withPatience(line: string): string {
+  return line.replaceAll(
+    /\bconclave (?=--endpoints |endpoint |member |snapshot save )/g,
+    '$&--dial-timeout=30s --command-timeout=60s ',
+  );
+}
+
+/** A workstation and member machines, on which the commands of the operations manual run. */
 export class PageMachines {
   readonly machines = new Map<string, Machine>();
   private sandbox: Sandbox | undefined;
@@ -98,7 +95,7 @@ export class PageMachines {
       const [sudo, user = 'root'] = /^sudo (?:-u (\w+) )?/.exec(line) ?? [];
       const { code, stdout, stderr } = await (sudo !== undefined
         ? machine.run(line.slice(sudo.length).replace('$USER', 'nobody'), user, password)
-        : machine.run(`. ./variables\n${withExitStatus(line)}\nexport -p > variables`));
+        : machine.run(`. ./variables\n${withExitStatus(withPatience(line))}\nexport -p > variables`));
       output = stdout.toString();
       expect(code, `${line}\n${output}${stderr}`).toBe(0);
       if (/systemctl (stop|disable)/.test(line)) await machine.killAll();
@@ -108,9 +105,9 @@ export class PageMachines {
     return output;
   };
 
-  /** Runs a CLI command with root's certificate, which the page selects under "Emergency access". */
+  /** Runs a CLI command with root's certificate, which the manual selects under "Emergency access". */
   readonly asRoot = (command: string, name = 'a'): Promise<string> => {
-    const status = commandsOf('Emergency access').at(-1)!;
+    const status = borrowedCommands('Emergency access').at(-1)!;
     const line = status.replace('a.example', `${name}.example`).replace(/status$/, command);
     return this.run(`env -u CONCLAVE_USER -u CONCLAVE_PASSWORD ${line}`);
   };
@@ -119,7 +116,7 @@ export class PageMachines {
   readonly expectSecret = async (): Promise<void> => {
     const variables = 'PATH="$PATH" HOME="$home" TMPDIR="$home" CONCLAVE_URL="$CONCLAVE_URL"';
     // On a busy test machine, a start can take longer than the default of 5 s.
-    const service = commandsOf('Read a secret').at(-1)!.replace(' -- ', ' --start-timeout=60s -- ');
+    const service = borrowedCommands('Read a secret').at(-1)!.replace(' -- ', ' --start-timeout=60s -- ');
     expect(await this.run(`home=$(mktemp -d -p ~); env -i -C "$home" ${variables} ${service}`)).toBe(
       's3cret\n',
     );

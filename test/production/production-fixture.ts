@@ -128,7 +128,8 @@ export class ProductionFixture {
   client(options: Partial<ClientOptions> = {}): ConclaveClient {
     const { urls: endpoints, credentials } = this.cluster;
     const auth = { username: 'root', password };
-    const client = createClient({ endpoints, tls: { ca: credentials.ca }, auth, ...options });
+    const tls = { ca: credentials.ca };
+    const client = createClient({ endpoints, tls, auth, requestTimeout: '30s', ...options });
     this.clients.push(client);
     return client;
   }

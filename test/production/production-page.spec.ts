@@ -3,10 +3,14 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { parse } from 'yaml';
+import { useSamples } from '../docs/samples.js';
 import { type LockWriter } from './lock-writer.js';
 import { canBootMachines } from './machine.js';
-import { commandsOf, PageMachines } from './page-machines.js';
+import { commandsIn } from './page-commands.js';
+import { PageMachines } from './page-machines.js';
 import { password } from './team.js';
+
+const commandsOf = commandsIn(await useSamples('production'));
 
 /** Holds one lock while three workers compete for another. Each turn lasts 200 ms, which bounds the load. Any error ends it. */
 const load = `
@@ -67,7 +71,7 @@ describe.skipIf(!canBootMachines)('the production page', { timeout: 600_000 }, (
   }
 
   it('creates a cluster in six commands, and never allows anonymous access', async () => {
-    const commands = commandsOf('Grow to three');
+    const commands = commandsOf('Create the cluster');
     expect(commands.filter((line) => !line.includes('scp '))).toHaveLength(6);
     await run(...commands.slice(0, 3));
     await Promise.all(commands.slice(3, -1).map((line) => run(line)));
@@ -84,6 +88,16 @@ describe.skipIf(!canBootMachines)('the production page', { timeout: 600_000 }, (
   it('leads to a service that reads a secret', async () => {
     await run(...commandsOf('Read a secret').slice(0, -1));
     await expectSecret();
+  });
+
+  it('checks the cluster and saves a snapshot, in a terminal that has a connection URL', async () => {
+    // A subshell keeps the exported endpoints away from the later tests.
+    const connected = (lines: readonly string[]): Promise<string> =>
+      run(`(${[...commandsOf('Connect').slice(0, -1), ...lines].join(' && ')})`);
+    expect((await connected(commandsOf('Connect').slice(-1))).match(/[abc]\.example:2379/g)).toHaveLength(3);
+    expect((await connected(commandsOf('List the members'))).match(/[abc]\.example:2379/g)).toHaveLength(3);
+    expect(await connected(commandsOf('Storage quota'))).toContain('shop');
+    expect(await connected(commandsOf('Save a snapshot'))).toMatch(/^Master keys mk-/m);
   });
 
   it('renews the certificates and adds a member under load without losing a lock', async () => {

@@ -1,8 +1,11 @@
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { useSamples } from '../docs/samples.js';
 import { type LockWriter } from './lock-writer.js';
 import { canBootMachines } from './machine.js';
-import { commandsOf, PageMachines } from './page-machines.js';
+import { borrowedCommands, commandsIn } from './page-commands.js';
+import { PageMachines } from './page-machines.js';
 
+const commandsOf = commandsIn(await useSamples('production-runbooks'));
 const patience = { timeout: 120_000, interval: 500 };
 
 describe.skipIf(!canBootMachines)('the runbooks that lose nothing', { timeout: 600_000 }, () => {
@@ -39,27 +42,37 @@ describe.skipIf(!canBootMachines)('the runbooks that lose nothing', { timeout: 6
   }
 
   it('starts with one machine, and grows to three', async () => {
-    await run(...commandsOf('Start with one machine'), ...commandsOf('Read a secret').slice(0, -1));
+    await run(...commandsOf('Start with one machine'), ...borrowedCommands('Read a secret').slice(0, -1));
     await machines.get('a.example')!.ready!();
     app = await page.startApp('30s');
     for (const name of ['b', 'c'])
-      await changeMembers(commandsOf('Add a member').map((line) => line.replaceAll(/\bd\b/g, name)));
-    await run(...commandsOf('Install the member list'));
+      await changeMembers(borrowedCommands('Add a member').map((line) => line.replaceAll(/\bd\b/g, name)));
+    await run(...borrowedCommands('Install the member list'));
     await expectNothingLost('c');
   });
 
   it('replaces a disk', async () => {
-    const [stop, ...rest] = commandsOf('Replace a disk');
+    const [stop, ...rest] = commandsOf('Replace a member');
     await run(stop!, 'sudo rm -r /var/lib/conclave # on c.example');
     await changeMembers(rest);
     await expectNothingLost('c');
+  });
+
+  it('replaces a member on its old disk, and keeps the old data', async () => {
+    await changeMembers(commandsOf('Replace a member'));
+    await expectNothingLost('c');
+    await run('sudo test -d /var/backups/conclave/old-data/member # on c.example');
   });
 
   it("keeps the application's lock without the only member in its URL", async () => {
     expect(await run('echo "$CONCLAVE_URL"')).toMatch(/^conclaves:\/\/a\.example:2379\?/);
     // The application reads the member list every 24 to 36 s, and writes at most ten times a second.
     await expect.poll(() => app.written.length, patience).toBeGreaterThan(app.written.length + 360);
-    await run('sudo systemctl stop conclave # on a.example');
+    const [stop, health] = commandsOf('Rehearse a failover');
+    await run(stop!);
+    const connect = borrowedCommands('Connect').slice(0, -1).join('; ');
+    const report = await run(`(${connect}; ! ${health} 2>&1)`);
+    expect(report.match(/[bc]\.example:2379 +healthy/g)).toHaveLength(2);
     await expectNothingLost('b');
     await app.expectHigherToken();
     await run('sudo systemctl start conclave # on a.example');
@@ -72,10 +85,10 @@ describe.skipIf(!canBootMachines)('the runbooks that lose nothing', { timeout: 6
     const commands = commandsOf('Replace the CA');
     const retire = commands.indexOf('conclave init retire-ca');
     await run(...commands.slice(0, retire));
-    await run(commandsOf('Read a secret').at(-2)!);
+    await run(borrowedCommands('Read a secret').at(-2)!);
     await app.stop();
     app = await page.startApp('30s');
-    await run(...commandsOf('Renew certificates'));
+    await run(...borrowedCommands('Renew certificates'));
     await expectAccepted('conclave-cluster/root', true);
     await expectAccepted('old-root', true);
     await run(...commands.slice(retire));
@@ -91,7 +104,7 @@ describe.skipIf(!canBootMachines)('the runbooks that lose nothing', { timeout: 6
 
   it('installs no certificate from a CA that the machine does not trust yet', async () => {
     await run('conclave init replace-ca');
-    await expect(run(...commandsOf('Renew certificates'))).rejects.toThrow('lacks the CA');
+    await expect(run(...borrowedCommands('Renew certificates'))).rejects.toThrow('lacks the CA');
   });
 
   it('sets up no member without its storage engine', async () => {
@@ -104,21 +117,5 @@ describe.skipIf(!canBootMachines)('the runbooks that lose nothing', { timeout: 6
       /lmdb-linux-\w+ is not installed[^]*cannot load its storage engine/,
     );
     await run('sudo test ! -e /etc/conclave # on c.example');
-  });
-});
-
-describe.skipIf(!canBootMachines)('the tutorial', { timeout: 600_000 }, () => {
-  const page = new PageMachines();
-  beforeAll(() => page.boot(['a', 'b', 'c']));
-  afterAll(() => page.shutDown());
-
-  it('creates a cluster on three machines', async () => {
-    await page.run('echo {} > package.json; mkdir vendor; mv *.tgz vendor; npm install ./vendor/*.tgz');
-    const commands = commandsOf('Use three machines', 'docs/tutorial/deploy.md');
-    await page.run(...commands.slice(0, -2));
-    for (const machine of page.machines.values()) await machine.ready?.();
-    await page.run(...commands.slice(-2), 'PATH="$PWD/node_modules/.bin:$PATH"');
-    await page.run(...commandsOf('Read a secret').slice(1, -1));
-    await page.expectSecret();
   });
 });

@@ -21,7 +21,7 @@ import { unfinishedChanges } from './chapters/unfinished-changes.js';
 import { story } from './story.js';
 
 story(commit, () => {
-  // Both builds report the same version until the next release, so only paths tell them apart.
+  // Both builds can report the same version, so only paths tell them apart.
   it('is built from its own sources', () => {
     const workspaces = ['client', 'config-model', 'center-api', 'grpc', 'protocol'].map((name) =>
       join(releasedPackages(commit), '../node_modules/@conclave', name),

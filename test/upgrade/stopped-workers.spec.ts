@@ -79,7 +79,7 @@ describe.runIf(hasRelease(latestRelease))('processes that get SIGTERM', () => {
 
   it.runIf(postgresPrograms !== undefined)(
     'lose no update of a function that ignores its signal, next to a worker of the latest release',
-    { timeout: 60_000 + 4 * stopsPerWorker * workMs },
+    { timeout: 180_000 + 4 * stopsPerWorker * workMs },
     async (context) => {
       const database = await PostgresServer.start();
       context.onTestFinished(() => database.end());

@@ -1,8 +1,8 @@
+import { parseDuration } from '@conclave/config-model';
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { resolveTime } from './config/base/times.js';
 import { timeOf } from './config/base/words.js';
-import { parseDuration } from './duration.js';
 import { parseTimeout, parseTimeoutOrZero } from './operator/arguments.js';
 
 const seeded = { seed: 20_261, numRuns: 1_000 };
@@ -45,7 +45,7 @@ it('rejects a duration with a stray character anywhere', async () => {
   const valid = fc.constantFrom('90', '1.5h', '1d 2h30m', '250ms');
   await fc.assert(
     fc.property(valid, fc.nat(8), fc.constantFrom(...'-,:_exMw\n'), (text, at, stray) => {
-      expect(parseDuration(text.slice(0, at) + stray + text.slice(at), 's')).toBeUndefined();
+      expect(() => timeOf(text.slice(0, at) + stray + text.slice(at))).toThrow('expected a duration');
     }),
     seeded,
   );
@@ -70,7 +70,7 @@ it.each(['0', '0ms', '0h'])('accepts %s only where waiting is optional', (text) 
 it('accepts a leading plus sign, except in a time in the past', () => {
   expect(parseTimeout('+1m1s')).toBe(61_000);
   expect(parseDuration('1m+1s')).toBeUndefined();
-  expect(() => ageOf('+5m')).toThrow('expected a time');
+  for (const text of ['+5m', '-5m', '0']) expect(() => ageOf(text)).toThrow('expected a time');
 });
 
 it('checks the limits before rounding', () => {

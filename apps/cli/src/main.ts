@@ -7,7 +7,7 @@ import { asksForJson, reportFailure } from './failure-report.js';
 import { helpTopic } from './help/topics.js';
 import { newPassword } from './new-password.js';
 import { processTerminal } from './process-terminal.js';
-import { type CommandHost, processHost, programFor, runCenterProgram, runProgram } from './program.js';
+import { type CommandHost, processHost, programFor, runProgram } from './program.js';
 import { runTextAsJson, type TextCommand } from './text-as-json.js';
 
 export { runProgram };
@@ -21,7 +21,7 @@ export async function runClientCommand(words: readonly string[], host = processH
   if (words[0] === 'help') return host.terminal.printDocument(helpTopic(words[1] ?? ''));
   if (/^(login|logout|context)$/.test(words[0] ?? '')) return runLoginCommand(words, host);
   if (/^(config|locks|elections|jobs|services|tokens)$/.test(words[0] ?? ''))
-    return runConfigCommand(words, host);
+    return (await import('./config-main.js')).runConfigCommand(words, host);
   const { runOperatorCommand } = await import('./operator/program.js');
   host.done(await runOperatorCommand(words, host.terminal));
 }
@@ -90,13 +90,4 @@ async function runLoginCommand(words: readonly string[], host: CommandHost): Pro
   const program = programFor(`help ${words[0]}`);
   addLoginCommands(program, host.terminal, host.done);
   await runProgram(program, words, host);
-}
-
-async function runConfigCommand(words: readonly string[], host: CommandHost): Promise<void> {
-  const { configCommand } = await import('./config/config-command.js');
-  const { coordinationCommand } = await import('./coordination/center-commands.js');
-  const [name = ''] = words;
-  const { terminal, done } = host;
-  const config = coordinationCommand(name, terminal, done) ?? configCommand(terminal, done);
-  await runCenterProgram(config, words, host);
 }

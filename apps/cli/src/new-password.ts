@@ -1,3 +1,4 @@
+import { decodeText } from '@conclave/config-model';
 import { withoutLineEnd } from './connection/credentials.js';
 import { UsageError } from './exit-codes.js';
 import { type InteractiveTerminal } from './terminal.js';
@@ -18,8 +19,7 @@ async function readPassword(terminal: InteractiveTerminal, name: string): Promis
   if (!terminal.isInputTerminal) {
     const input = await terminal.readInput();
     try {
-      // The decoder also drops a byte order mark.
-      return new TextDecoder('utf-8', { fatal: true }).decode(input);
+      return decodeText(input);
     } catch {
       throw new UsageError('the password is not UTF-8 text; nothing was changed');
     }

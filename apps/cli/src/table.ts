@@ -1,3 +1,5 @@
+import widthOf from 'fast-string-width';
+
 /**
  * Formats rows in columns that are as wide as necessary. Line ends and other control characters are made
  * visible.
@@ -22,19 +24,5 @@ export function tableLines(
 export function visible(text: string): string {
   return text.replace(/[\p{Cc}\u2028\u2029\u200e\u200f\u202a-\u202e\u2066-\u2069]/gu, (character) =>
     character === '\n' ? '\\n' : `\\u${(character.codePointAt(0) ?? 0).toString(16).padStart(4, '0')}`,
-  );
-}
-
-/** Counts two columns for Chinese, Japanese and Korean characters. */
-function widthOf(text: string): number {
-  return [...text].reduce(
-    (width, character) =>
-      width +
-      (/[\u1100-\u115f\u2e80-\ua4cf\uac00-\ud7a3\uf900-\ufaff\ufe30-\ufe6f\uff00-\uff60\uffe0-\uffe6\u{20000}-\u{3fffd}]/u.test(
-        character,
-      )
-        ? 2
-        : 1),
-    0,
   );
 }

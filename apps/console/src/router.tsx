@@ -5,22 +5,20 @@ import {
   lazyRouteComponent,
   redirect,
 } from '@tanstack/react-router';
-import { basePath } from './base-path.js';
-import { accessSearch } from './access/access-search.js';
-import { auditSearch } from './audit/audit-search.js';
-import { catalogueSearch } from './config/catalogue-search.js';
-import { namesSearch } from './coordination/names-search.js';
-import { Frame } from './frame/frame.js';
-import { Gate } from './frame/gate.js';
-import { PageError } from './frame/page-error.js';
-import { StartPage } from './first-run/start-page.js';
-import { instancesSearch } from './instances/instances-search.js';
-import { OverviewPage } from './overview/overview-page.js';
-import { CallbackPage } from './sign-in/callback-page.js';
-import { timelineSearch } from './timeline/timeline-search.js';
-
-export const namespaceViews = ['table', 'text', 'history', 'compare', 'settings'] as const;
-export type NamespaceView = (typeof namespaceViews)[number];
+import { basePath } from './data/base-path.js';
+import { accessSearch } from './pages/access/access-search.js';
+import { auditSearch } from './features/audit/audit-search.js';
+import { catalogueSearch } from './pages/catalogue/catalogue-search.js';
+import { namesSearch } from './data/names-search.js';
+import { Frame } from './pages/frame/frame.js';
+import { Gate } from './pages/frame/gate.js';
+import { PageError } from './pages/frame/page-error.js';
+import { StartPage } from './pages/first-run/start-page.js';
+import { type NamespaceView, namespaceViews } from './pages/home/namespace-views.js';
+import { instancesSearch } from './features/instances/instances-search.js';
+import { OverviewPage } from './pages/overview/overview-page.js';
+import { CallbackPage } from './pages/sign-in/callback-page.js';
+import { timelineSearch } from './features/timeline/timeline-search.js';
 
 interface NamespaceSearch {
   readonly view?: NamespaceView;
@@ -43,7 +41,7 @@ const firstAdministrator = createRoute({
   getParentRoute: () => root,
   path: '/-/first-administrator',
   component: lazyRouteComponent(
-    () => import('./access/first-administrator-page.js'),
+    () => import('./pages/access/first-administrator-page.js'),
     'FirstAdministratorPage',
   ),
 });
@@ -57,44 +55,50 @@ const start = createRoute({ getParentRoute: () => gate, path: '/', component: St
 const cliLogin = createRoute({
   getParentRoute: () => gate,
   path: '/-/cli',
-  component: lazyRouteComponent(() => import('./sign-in/cli-page.js'), 'CliPage'),
+  component: lazyRouteComponent(() => import('./pages/sign-in/cli-page.js'), 'CliPage'),
 });
 const frame = createRoute({ getParentRoute: () => gate, id: 'frame', component: Frame });
 const access = createRoute({
   getParentRoute: () => frame,
   path: '/-/access',
   validateSearch: accessSearch,
-  component: lazyRouteComponent(() => import('./access/access-page.js'), 'AccessPage'),
+  component: lazyRouteComponent(() => import('./pages/access/access-page.js'), 'AccessPage'),
 });
 const users = createRoute({
   getParentRoute: () => frame,
   path: '/-/users',
-  component: lazyRouteComponent(() => import('./users/users-page.js'), 'UsersPage'),
+  component: lazyRouteComponent(() => import('./pages/users/users-page.js'), 'UsersPage'),
 });
 const signInSettings = createRoute({
   getParentRoute: () => frame,
   path: '/-/sso',
-  component: lazyRouteComponent(() => import('./sign-in/settings-page.js'), 'SignInSettingsPage'),
+  component: lazyRouteComponent(() => import('./pages/sign-in/settings-page.js'), 'SignInSettingsPage'),
 });
 const webhooks = createRoute({
   getParentRoute: () => frame,
   path: '/-/webhooks',
-  component: lazyRouteComponent(() => import('./webhooks/webhooks-page.js'), 'WebhooksPage'),
+  component: lazyRouteComponent(() => import('./pages/webhooks/webhooks-page.js'), 'WebhooksPage'),
 });
 const cluster = createRoute({
   getParentRoute: () => frame,
   path: '/-/cluster',
-  component: lazyRouteComponent(() => import('./cluster/cluster-page.js'), 'ClusterPage'),
+  component: lazyRouteComponent(() => import('./pages/cluster/cluster-page.js'), 'ClusterPage'),
 });
 const environments = createRoute({
   getParentRoute: () => frame,
   path: '/-/environments',
-  component: lazyRouteComponent(() => import('./lifecycle/environments-page.js'), 'EnvironmentsPage'),
+  component: lazyRouteComponent(() => import('./pages/lifecycle/environments-page.js'), 'EnvironmentsPage'),
 });
 const deleted = createRoute({
   getParentRoute: () => frame,
   path: '/-/deleted',
-  component: lazyRouteComponent(() => import('./lifecycle/deleted-page.js'), 'DeletedPage'),
+  component: lazyRouteComponent(() => import('./pages/lifecycle/deleted-page.js'), 'DeletedPage'),
+});
+const storeAudit = createRoute({
+  getParentRoute: () => frame,
+  path: '/-/audit',
+  validateSearch: auditSearch,
+  component: lazyRouteComponent(() => import('./pages/audit/audit-page.js'), 'AuditPage'),
 });
 const env = createRoute({ getParentRoute: () => frame, path: '/$env' });
 const overview = createRoute({
@@ -107,19 +111,19 @@ const catalogue = createRoute({
   getParentRoute: () => env,
   path: '/-/config',
   validateSearch: catalogueSearch,
-  component: lazyRouteComponent(() => import('./config/catalogue-page.js'), 'CataloguePage'),
+  component: lazyRouteComponent(() => import('./pages/catalogue/catalogue-page.js'), 'CataloguePage'),
 });
 const instances = createRoute({
   getParentRoute: () => env,
   path: '/-/instances',
   validateSearch: instancesSearch,
-  component: lazyRouteComponent(() => import('./instances/instances-page.js'), 'InstancesPage'),
+  component: lazyRouteComponent(() => import('./pages/instances/instances-page.js'), 'InstancesPage'),
 });
 const releases = createRoute({
   getParentRoute: () => env,
   path: '/-/releases',
   validateSearch: timelineSearch,
-  component: lazyRouteComponent(() => import('./timeline/releases-page.js'), 'ReleasesPage'),
+  component: lazyRouteComponent(() => import('./pages/timeline/releases-page.js'), 'ReleasesPage'),
 });
 /** For bookmarks of the two lists that the Releases page has replaced. */
 function toReleases({ params }: { readonly params: { readonly env: string } }): void {
@@ -133,7 +137,7 @@ const rollouts = createRoute({
 const rollout = createRoute({
   getParentRoute: () => env,
   path: '/-/rollouts/$id',
-  component: lazyRouteComponent(() => import('./rollout/rollout-page.js'), 'RolloutPage'),
+  component: lazyRouteComponent(() => import('./pages/rollout/rollout-page.js'), 'RolloutPage'),
 });
 const approvals = createRoute({
   getParentRoute: () => env,
@@ -143,89 +147,89 @@ const approvals = createRoute({
 const review = createRoute({
   getParentRoute: () => env,
   path: '/-/approvals/$id',
-  component: lazyRouteComponent(() => import('./approval/review-page.js'), 'ReviewPage'),
+  component: lazyRouteComponent(() => import('./pages/approval/review-page.js'), 'ReviewPage'),
 });
 const locks = createRoute({
   getParentRoute: () => env,
   path: '/-/locks',
   validateSearch: namesSearch,
-  component: lazyRouteComponent(() => import('./coordination/queues-page.js'), 'LocksPage'),
+  component: lazyRouteComponent(() => import('./pages/coordination/queues-page.js'), 'LocksPage'),
 });
 const elections = createRoute({
   getParentRoute: () => env,
   path: '/-/elections',
   validateSearch: namesSearch,
-  component: lazyRouteComponent(() => import('./coordination/queues-page.js'), 'ElectionsPage'),
+  component: lazyRouteComponent(() => import('./pages/coordination/queues-page.js'), 'ElectionsPage'),
 });
 const jobs = createRoute({
   getParentRoute: () => env,
   path: '/-/jobs',
   validateSearch: namesSearch,
-  component: lazyRouteComponent(() => import('./scheduled-jobs/jobs-page.js'), 'JobsPage'),
+  component: lazyRouteComponent(() => import('./pages/scheduled-jobs/jobs-page.js'), 'JobsPage'),
 });
 const services = createRoute({
   getParentRoute: () => env,
   path: '/-/services',
   validateSearch: namesSearch,
-  component: lazyRouteComponent(() => import('./coordination/services-page.js'), 'ServicesPage'),
+  component: lazyRouteComponent(() => import('./pages/coordination/services-page.js'), 'ServicesPage'),
 });
 const audit = createRoute({
   getParentRoute: () => env,
   path: '/-/audit',
   validateSearch: auditSearch,
-  component: lazyRouteComponent(() => import('./audit/audit-page.js'), 'AuditPage'),
+  component: lazyRouteComponent(() => import('./pages/audit/audit-page.js'), 'AuditPage'),
 });
 const app = createRoute({
   getParentRoute: () => env,
   path: '/$app',
-  component: lazyRouteComponent(() => import('./home/app-home.js'), 'AppHome'),
+  component: lazyRouteComponent(() => import('./pages/home/app-home.js'), 'AppHome'),
 });
 const appTabs = [
   createRoute({
     getParentRoute: () => app,
     path: '/',
     validateSearch: timelineSearch,
-    component: lazyRouteComponent(() => import('./timeline/timeline-tab.js'), 'TimelineTab'),
+    component: lazyRouteComponent(() => import('./pages/timeline/timeline-tab.js'), 'TimelineTab'),
   }),
   createRoute({
     getParentRoute: () => app,
     path: '/-/config',
-    component: lazyRouteComponent(() => import('./config/namespace-page.js'), 'ConfigTab'),
+    component: lazyRouteComponent(() => import('./pages/home/namespace-page.js'), 'ConfigTab'),
   }),
   createRoute({
     getParentRoute: () => app,
     path: '/-/instances',
     validateSearch: instancesSearch,
-    component: lazyRouteComponent(() => import('./home/instances-tab.js'), 'InstancesTab'),
+    component: lazyRouteComponent(() => import('./pages/home/instances-tab.js'), 'InstancesTab'),
   }),
   createRoute({
     getParentRoute: () => app,
     path: '/-/locks',
     validateSearch: namesSearch,
-    component: lazyRouteComponent(() => import('./coordination/queues-page.js'), 'LocksPage'),
+    component: lazyRouteComponent(() => import('./pages/coordination/queues-page.js'), 'LocksPage'),
   }),
   createRoute({
     getParentRoute: () => app,
     path: '/-/elections',
     validateSearch: namesSearch,
-    component: lazyRouteComponent(() => import('./coordination/queues-page.js'), 'ElectionsPage'),
+    component: lazyRouteComponent(() => import('./pages/coordination/queues-page.js'), 'ElectionsPage'),
   }),
   createRoute({
     getParentRoute: () => app,
     path: '/-/jobs',
     validateSearch: namesSearch,
-    component: lazyRouteComponent(() => import('./scheduled-jobs/jobs-page.js'), 'JobsPage'),
+    component: lazyRouteComponent(() => import('./pages/scheduled-jobs/jobs-page.js'), 'JobsPage'),
   }),
   createRoute({
     getParentRoute: () => app,
     path: '/-/services',
     validateSearch: namesSearch,
-    component: lazyRouteComponent(() => import('./coordination/services-page.js'), 'ServicesPage'),
+    component: lazyRouteComponent(() => import('./pages/coordination/services-page.js'), 'ServicesPage'),
   }),
   createRoute({
     getParentRoute: () => app,
     path: '/-/access',
-    component: lazyRouteComponent(() => import('./home/access-tab.js'), 'AccessTab'),
+    component: lazyRouteComponent(() => import('./pages/home/access-tab.js'), 'AccessTab'),
   }),
 ] as const;
 const namespace = createRoute({
@@ -244,17 +248,22 @@ const namespace = createRoute({
     ...(release === undefined ? {} : { release: String(release as string) }),
     ...(other === undefined ? {} : { with: String(other as string) }),
   }),
-  component: lazyRouteComponent(() => import('./config/namespace-page.js'), 'NamespacePage'),
+  component: lazyRouteComponent(() => import('./pages/home/namespace-page.js'), 'NamespacePage'),
 });
 const release = createRoute({
   getParentRoute: () => env,
   path: '/$app/-/release',
-  component: lazyRouteComponent(() => import('./release/release-page.js'), 'ReleasePage'),
+  component: lazyRouteComponent(() => import('./pages/release/release-page.js'), 'ReleasePage'),
+});
+const currentRelease = createRoute({
+  getParentRoute: () => env,
+  path: '/$app/$namespace/released',
+  component: lazyRouteComponent(() => import('./pages/release/released-page.js'), 'CurrentReleasePage'),
 });
 const released = createRoute({
   getParentRoute: () => env,
-  path: '/$app/$namespace/released',
-  component: lazyRouteComponent(() => import('./release/released-page.js'), 'ReleasedPage'),
+  path: '/$app/$namespace/released/$number',
+  component: lazyRouteComponent(() => import('./pages/release/released-page.js'), 'ReleasedPage'),
 });
 
 export const router = createRouter({
@@ -272,6 +281,7 @@ export const router = createRouter({
         cluster,
         environments,
         deleted,
+        storeAudit,
         env.addChildren([
           overview,
           catalogue,
@@ -288,6 +298,7 @@ export const router = createRouter({
           audit,
           app.addChildren(appTabs),
           release,
+          currentRelease,
           released,
           namespace,
         ]),

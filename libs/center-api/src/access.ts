@@ -83,6 +83,8 @@ export interface Login {
 export interface Session {
   /** True while authentication is enabled. The config center then requires credentials. */
   readonly needsLogin: boolean;
+  /** True until the first administrator is created with the link in a member's data directory. */
+  readonly needsFirstAdministrator?: boolean;
   /** The user who is logged in. */
   readonly user?: string;
   readonly grants: readonly Grant[];

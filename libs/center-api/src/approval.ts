@@ -91,6 +91,8 @@ export interface ApprovalRequest {
   readonly policy?: ReleasePolicy;
   /** Set when the release includes changes from an aborted rollout. */
   readonly includeAborted?: true;
+  /** In lists, for a rejected request: set while its drafts still have the rejected content. */
+  readonly isStillDrafted?: true;
   /** The users who edited the drafts, and the CI logins that triggered a pipeline's edits. They cannot approve. */
   readonly editors: readonly string[];
   readonly requested: ApprovalStep;

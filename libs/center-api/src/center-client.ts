@@ -205,8 +205,14 @@ export class CenterClient {
     return this.send('PATCH', `/apps/${segment(app)}/namespaces/${segment(namespace)}`, change);
   }
 
-  namespace(name: NamespaceName): Promise<NamespaceState> {
-    return this.get(pathOf(name));
+  /** @param known an earlier response for this namespace. Its current document is only transferred again if it has changed. */
+  async namespace(name: NamespaceName, known?: NamespaceState): Promise<NamespaceState> {
+    // Another team's view of a public namespace lacks the authors.
+    const seen = known?.isReadOnly === true ? undefined : known?.current;
+    const state = await this.get<NamespaceState>(pathOf(name), { seenCurrent: seen?.revision });
+    if (!seen || state.current?.isAbridged !== true) return state;
+    const { isAbridged: _, ...current } = state.current;
+    return { ...state, current: { ...current, content: seen.content, lastChanges: seen.lastChanges } };
   }
   /** The current release or the draft, with the values that it inherits. */
   effective(name: NamespaceName, of: 'current' | 'draft' = 'current'): Promise<EffectiveConfig> {

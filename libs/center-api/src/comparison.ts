@@ -1,5 +1,6 @@
 import {
   type ConfigValue,
+  dataKeyIdOf,
   type DocumentFormat,
   type DocumentText,
   isSameOrAbsent as isSame,
@@ -7,6 +8,7 @@ import {
   parseStored,
   plainPath,
   refText,
+  sealedTextsIn,
   valuesOf,
 } from '@conclave/config-model';
 import { type CenterClient } from './center-client.js';
@@ -42,6 +44,10 @@ export interface ComparedValue extends DraftMarks {
   readonly after?: ConfigValue;
   /** One of the values, or what the target inherits there, is or contains a secret. Both are left out, and promoting it needs `secrets`. */
   readonly isSecret?: true;
+  /** For a secret that the other environment lacks. A secret that the target inherits there counts as the target's. */
+  readonly onlyIn?: 'source' | 'target';
+  /** For a secret that `secrets` can promote, because the source has the center's own ciphertext. */
+  readonly isMovable?: true;
 }
 
 /** The extended namespaces of the target (`before`) and the source (`after`), as `app/namespace`. */
@@ -111,8 +117,16 @@ export function compareReleases({ source, target, targetInherited = [] }: Enviro
     const path = (after ?? before)?.path ?? key;
     const marks = marksOf(after?.value, fromDraft.get(key)?.value, before?.value, toDraft.get(key)?.value);
     const replaced = after && inherited.replacedBy(target.format, path, after.value);
-    if (hasSecret(before?.value) || hasSecret(after?.value) || replaced !== undefined)
-      return { path, isSecret: true, ...marks };
+    if (hasSecret(before?.value) || hasSecret(after?.value) || replaced !== undefined) {
+      const onlyIn = after === undefined ? 'target' : (before ?? replaced) === undefined && 'source';
+      return {
+        path,
+        isSecret: true,
+        ...(onlyIn !== false && { onlyIn }),
+        ...(isMovable(after?.value) && { isMovable: true }),
+        ...marks,
+      };
+    }
     return { path, ...(before && { before: before.value }), ...(after && { after: after.value }), ...marks };
   });
   const [after, before] = [basesOf(source.current), basesOf(target.current)];
@@ -151,6 +165,11 @@ function draftEntries({ draft }: NamespaceState): Entries | undefined {
 }
 
 type Value = ConfigValue | undefined;
+
+function isMovable(value: Value): boolean {
+  const sealed = sealedTextsIn(value);
+  return sealed.length > 0 && sealed.every((text) => dataKeyIdOf(text) !== undefined);
+}
 
 function marksOf(source: Value, sourceDraft: Value, target: Value, targetDraft: Value): DraftMarks {
   const changed = isSame(targetDraft, source) ? 'promoted' : 'conflict';

@@ -42,6 +42,8 @@ export type FailureReason =
   | 'preflight-rejected'
   /** Instances of other apps reject the values. `preflight.acknowledge` releases them anyway. */
   | 'preflight-unacknowledged'
+  /** A value that the edit sets or removes is no longer the one in its `seenValues`. */
+  | 'value-changed'
   /** New values look like secrets. List their `paths` in `encrypt` or in `cleartextPaths`. */
   | 'likely-secrets'
   /** The config center lacks the master key, so secret operations are disabled. */

@@ -25,6 +25,7 @@ export {
   editsOf,
   settingsBetween,
 } from './draft-changes.js';
+export { checkSeenValues } from './edit-condition.js';
 export * from './evidence-totals.js';
 export * from './failure.js';
 export { InheritedSecrets, readInheritance, withInheritedSecretsKept } from './inherited-secrets.js';

@@ -24,6 +24,10 @@ export interface ExtendedNamespace {
   readonly state: 'applied' | 'pending' | 'rejected' | 'unknown';
   /** The release that the instance reported; absent in the state `unknown`. */
   readonly release?: Int64;
+  /** These three are as in {@link InstanceNamespace}. */
+  readonly gray?: string;
+  readonly keptRelease?: Int64;
+  readonly keepsDraft?: true;
   /** The inherited paths among those that have changed since they were read during startup. */
   readonly changedSinceStartup?: readonly string[];
   /** The inherited paths among those that await a restart. */
@@ -44,10 +48,13 @@ export interface InstanceNamespace {
    * unsupported.
    */
   readonly state: 'applied' | 'pending' | 'rejected' | 'missing' | 'unknown';
-  /** The release that the instance reported. */
+  /** The release that the instance reported. To show it, use {@link reportedVersion} or {@link runningVersion}. */
   readonly release: Int64;
   /** The release that the instance still runs after a rejection; absent when it runs none. */
   readonly keptRelease?: Int64;
+  /** Set when `keptRelease` is the draft of a trial or rollout. */
+  readonly keepsDraft?: true;
+  /** The rule of a trial or rollout. `release` is then the number that its draft would get. */
   readonly gray?: string;
   /** The reason of a rejection. In the state `applied`, it names the inherited values that are missing. */
   readonly error?: string;
@@ -95,6 +102,26 @@ export function outcomeOfRelease(
   return [running, ...(running.extends ?? [])].find(
     (each) => each.app === app && each.namespace === namespace,
   )?.outcome;
+}
+
+/** A release number, or `draft` for the content of a trial or rollout, which is no release. */
+export type InstanceVersion = Int64 | 'draft';
+
+/** What an instance has last received of a namespace, whether it has applied or rejected it. */
+export function reportedVersion({
+  release,
+  gray,
+}: Pick<ExtendedNamespace, 'release' | 'gray'>): InstanceVersion | undefined {
+  return gray === undefined ? release : 'draft';
+}
+
+/** What an instance runs of a requested namespace, or of one of its bases. Undefined if it runs nothing, or has not reported it. */
+export function runningVersion(
+  running: InstanceNamespace,
+  document: ExtendedNamespace | InstanceNamespace = running,
+): InstanceVersion | undefined {
+  if (running.state !== 'rejected' && running.keptRelease === undefined) return reportedVersion(document);
+  return document.keepsDraft === true ? 'draft' : document.keptRelease;
 }
 
 /** The most urgent thing to know about an instance. Later versions may add states. */
@@ -155,7 +182,7 @@ export interface Instance {
   readonly capabilities?: readonly string[];
   /** Identifies the application's code. */
   readonly build?: string;
-  /** Absent without a health check, unless a change handler or a resource has failed. */
+  /** Absent without a health check, unless a change handler or a resource has failed, or the start is late. */
   readonly health?: InstanceHealth | undefined;
   /** Absent while the application is up. */
   readonly phase?: 'starting' | 'stopping';
@@ -212,6 +239,8 @@ export interface Progress {
   readonly restarting?: number;
   /** The pending instances that a rollout has selected. They wait for its change, not for this release. */
   readonly pendingCanaries?: number;
+  /** The instances that a trial or rollout has selected. They are in the numbers above, but for its draft, not for this release. */
+  readonly selected?: Pick<Progress, 'applied' | 'pending' | 'rejected' | 'failed'>;
   /** The applied instances on which nothing has tested the release, and the causes of {@link InstanceOutcome}. */
   readonly notExercised?: { readonly instances: number; readonly causes: readonly string[] };
   /** The applied instances whose report has no outcome that this config center can read. */

@@ -86,6 +86,8 @@ export interface CurrentDocument {
   readonly comment: string;
   /** The author and time of the last change of each path, if known. */
   readonly lastChanges: Readonly<Record<string, { readonly by: Actor; readonly at: number }>>;
+  /** Only in the response to a request with `seenCurrent`: `content` and `lastChanges` are empty, because the caller has them. */
+  readonly isAbridged?: true;
 }
 
 /** The draft: the content of the next release. */
@@ -190,6 +192,12 @@ export interface SaveDraft extends SecretChoices {
 export interface EditDraft extends SecretChoices {
   readonly set?: Readonly<Record<string, ConfigValue>>;
   readonly remove?: readonly string[];
+  /**
+   * The stored values that the author saw at the paths of `set` and `remove`. Give a secret as its ciphertext, and
+   * leave out a path that had no value. If one has changed, the edit fails with the reason `value-changed`, unless the
+   * path already has its new value. Default: the edit overwrites any value.
+   */
+  readonly seenValues?: Readonly<Record<string, ConfigValue>>;
   /** Conflicting paths that keep the draft's value. Setting or removing a path also resolves its conflict. */
   readonly keepDraft?: readonly string[];
   /** Conflicting paths that get the current release's value. */

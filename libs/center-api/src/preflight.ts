@@ -89,6 +89,8 @@ export interface PreflightGroup {
   readonly violations: readonly PreflightViolation[];
   /** Present when the group would apply changed keys only at a restart. It lists those that you may view. */
   readonly restartKeys?: readonly { readonly namespace: string; readonly path: string }[];
+  /** Set with `restartKeys` when all of its instances restart for a release, as under `conclave run --restart`. */
+  readonly canRestart?: true;
   /** The changed live variables that the group has read during startup, as far as you may view them. They never block. */
   readonly startupKeys?: readonly { readonly namespace: string; readonly path: string }[];
   /** In a group that has passed, the changed keys that no config class or validator covers, as far as you may view them. */

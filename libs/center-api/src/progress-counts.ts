@@ -15,6 +15,20 @@ type Counts = Pick<
   'applied' | 'pending' | 'rejected' | 'unknown' | 'failed' | 'restarting' | 'unconfirmed' | 'notExercised'
 >;
 
+/** The numbers of the release itself, and how many other instances have the draft of a trial or rollout instead. */
+export function releaseCounts(
+  progress: Progress,
+): Readonly<Record<'applied' | 'pending' | 'rejected' | 'failed' | 'selected', number>> {
+  const { applied = 0, pending = 0, rejected = 0, failed = 0 } = progress.selected ?? {};
+  return {
+    applied: progress.applied - applied,
+    pending: progress.pending - pending,
+    rejected: progress.rejected - rejected,
+    failed: (progress.failed ?? 0) - failed,
+    selected: applied + pending + rejected,
+  };
+}
+
 /** Adds up judgements to the numbers of a {@link Progress}. */
 export class ProgressCounts {
   private readonly counts = {

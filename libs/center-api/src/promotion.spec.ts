@@ -55,6 +55,11 @@ describe('a comparison', () => {
     expect(comparison.values.map(({ isSecret }) => isSecret)).toEqual([true, true]);
     expect(JSON.stringify(comparison)).not.toMatch(/enc:|clear/);
   });
+
+  it('names the only environment that has a secret', () => {
+    const { values } = compareReleases(pairOf(`a: ${secret}\nb: ${secret}`, `b: clear\nc: ${secret}`));
+    expect(values.map(({ onlyIn }) => onlyIn)).toEqual(['source', undefined, 'target']);
+  });
 });
 
 describe('a promotion', () => {

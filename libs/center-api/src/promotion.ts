@@ -1,11 +1,11 @@
 import {
   type ConfigValue,
   copyValues,
-  dataKeyIdOf,
   type DocumentText,
   familyOf,
   mapsAbove,
   PathSelection,
+  parseForEdit,
   parseStored,
   formatRef,
   plainPath,
@@ -67,6 +67,9 @@ export interface PromotionPlan {
  */
 export function planPromotion(pair: EnvironmentPair, options: PromotionOptions = {}): PromotionPlan {
   const release = checkedSource(pair);
+  const edited = pair.target.draft ?? pair.target.current;
+  // The comparison and the edit then share one parse.
+  if (edited !== null) parseForEdit(edited.format, edited.content);
   const comparison = compareReleases(pair);
   const { values, skipped } = select(pair, comparison.values, options);
   const bases = (options.extends ?? options.paths === undefined) ? comparison.extends : null;
@@ -216,10 +219,9 @@ function select(
   for (const value of differences) {
     const key = plainPath(value.path);
     if (keys?.has(key) === false) continue;
-    // Only the center's own ciphertext can be encrypted again, and cleartext replaces a secret only on request.
-    const sealed = sealedTextsIn(source.get(key)?.value);
-    const isMovable = sealed.length > 0 && sealed.every((text) => dataKeyIdOf(text) !== undefined);
-    const isPlain = sealed.length === 0 && source.has(key);
+    const { isMovable = false } = value;
+    // Cleartext replaces a secret only on request.
+    const isPlain = source.has(key) && sealedTextsIn(source.get(key)?.value).length === 0;
     const isHeld = value.isSecret === true && !(secrets && isMovable) && !(cleartext && isPlain);
     if (isHeld && named.has(key)) {
       const problem = `${nameOf(value.path)} holds a secret, which is encrypted for one environment`;

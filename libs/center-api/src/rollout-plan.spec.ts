@@ -20,12 +20,12 @@ it.each(['', '0', '0%', '101%', '1.5', '-1', '1e3', 'ten', '5,5', '50%,10%', '10
 );
 
 it('reads labels as data, whatever their names', () => {
-  const labels = parseLabels(['zone=a', 'zone=b=c', '__proto__=x']);
+  const labels = parseLabels(['zone = a', 'zone=b=c', '__proto__=x']);
   expect(Object.entries(labels)).toEqual([
     ['zone', ['a', 'b=c']],
     ['__proto__', ['x']],
   ]);
-  expect(() => parseLabels(['zone'])).toThrow('NAME=VALUE');
+  for (const pair of ['zone', ' =a']) expect(() => parseLabels([pair])).toThrow('NAME=VALUE');
 });
 
 it('either rejects generated steps or selects at least one instance with each', () => {

@@ -46,9 +46,9 @@ export function parseLabels(pairs: readonly string[]): Record<string, readonly s
   const labels = new Map<string, readonly string[]>();
   for (const pair of pairs) {
     const at = pair.indexOf('=');
-    if (at < 1) throw invalid('labels', `'${pair}' is not a label; write NAME=VALUE, such as zone=a`);
-    const name = pair.slice(0, at);
-    labels.set(name, [...(labels.get(name) ?? []), pair.slice(at + 1)]);
+    const name = pair.slice(0, Math.max(0, at)).trim();
+    if (name === '') throw invalid('labels', `'${pair}' is not a label; write NAME=VALUE, such as zone=a`);
+    labels.set(name, [...(labels.get(name) ?? []), pair.slice(at + 1).trim()]);
   }
   return Object.fromEntries(labels);
 }
@@ -143,6 +143,15 @@ export function rolloutReasonText({ code, instance, by, detail }: RolloutReason)
 /** True when the drafts have none of an aborted rollout's changes, and will not get any. */
 export function hasLeftDrafts({ documents }: Pick<Rollout, 'documents'>): boolean {
   return documents.every(({ paths, notInDraft }) => notInDraft?.length === paths.length);
+}
+
+/** True while a step or a part of its bake remains. For a promoted rollout, a user has skipped that rest. */
+export function hasRemainingBake({
+  plan,
+  step,
+  bakedMs,
+}: Pick<Rollout, 'plan' | 'step' | 'bakedMs'>): boolean {
+  return step < plan.steps.length - 1 || bakedMs < plan.bakeMs;
 }
 
 /** The number of instances in the current step, including those that it is about to add. */

@@ -154,6 +154,10 @@ export interface Rollout {
   /** Milliseconds since the Unix epoch. */
   readonly startedAt: number;
   readonly endedAt?: number;
+  /** The user who promoted it. Absent for an automatic promotion, and for one stored by 0.6.0 or earlier. */
+  readonly promotedBy?: string;
+  /** Set while you cannot promote it, because in a protected environment only its approver can skip the rest of the plan. Not in lists. */
+  readonly cannotPromote?: 'not-approver';
   /** `waiting`: a gray release has baked and waits for promotion. */
   readonly state: 'running' | 'paused' | 'waiting' | 'promoted' | 'aborted';
   readonly reason?: RolloutReason;
@@ -162,6 +166,7 @@ export interface Rollout {
   readonly preflight?: Preflight;
   /** The index of the current step in `plan.steps`. */
   readonly step: number;
+  /** The bake time of that step, as last stored. It lags by up to 2 s, or 5% of a longer bake. */
   readonly bakedMs: number;
   /** Set while the bake time is over, and the step waits for each canary to confirm that it is still running. */
   readonly isConfirming?: true;

@@ -1,7 +1,14 @@
+import { type NamespaceRef } from '@conclave/config-model';
 import { type Int64 } from './namespace.js';
 
 /** The kind of object that matched. */
 export type FoundKind = 'app' | 'namespace' | 'value' | 'release' | 'instance';
+
+/** Results are limited per group. Values form three groups: released, inherited and drafted ones. */
+export type FoundGroup = FoundKind | 'inherited' | 'draft';
+
+/** The largest `limit` of a search. */
+export const searchLimitMax = 10_000;
 
 /** One result of a search. */
 export interface Found {
@@ -12,7 +19,12 @@ export interface Found {
   readonly namespace?: string;
   /** For a value: its path, which is empty for a text document. */
   readonly path?: string;
+  /** Absent for a drafted or inherited value. */
   readonly release?: Int64;
+  /** For a value that the namespace inherits, and does not override: the base that has it. */
+  readonly inheritedFrom?: NamespaceRef;
+  /** For a value that the namespace's draft adds or changes. */
+  readonly isDraft?: true;
   /** For an instance: its name. */
   readonly instance?: string;
   /**
@@ -27,15 +39,22 @@ export interface SearchQuery {
   readonly text: string;
   /** Searches only this environment, and objects that belong to no environment. */
   readonly env?: string;
-  /** The maximum number of results of each kind; default 8, at most 100. */
+  /** The maximum number of results of each group; default 8, at most 10,000. */
   readonly limit?: number;
 }
 
 export interface SearchResult {
-  /** The results, grouped by kind, the best first. */
+  /** The results, in groups, the best first. */
   readonly found: readonly Found[];
+  /** The groups that have more results than `limit`; absent when none was cut. */
+  readonly more?: readonly FoundGroup[];
   /** True while the index does not have the newest changes. */
   readonly isIndexing: boolean;
-  /** The reason why values and releases were not searched; absent when they were. */
+  /** The reason why released values and releases were not searched; absent when they were. */
   readonly missing?: string;
+}
+
+export function groupOfFound({ kind, inheritedFrom, isDraft }: Found): FoundGroup {
+  if (isDraft === true) return 'draft';
+  return inheritedFrom === undefined ? kind : 'inherited';
 }

@@ -44,6 +44,8 @@ export interface AppToken {
   readonly rights: readonly KeyRight[];
   /** The number of clients that currently authenticate with it. */
   readonly clients: number;
+  /** True if `clients` may be too low, because a member has not responded or the center is standalone. */
+  readonly isUsageUnknown?: boolean;
   /** True for a token without permission for its app scope. Clients with `scope: 'app'` need a new token. */
   readonly needsUpgrade?: boolean;
 }

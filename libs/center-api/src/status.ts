@@ -58,6 +58,7 @@ export type StatusIssue = {
       readonly conflicts?: number;
     }
   | { readonly kind: 'request'; readonly request: ApprovalRequest }
+  | { readonly kind: 'rejected-request'; readonly request: ApprovalRequest }
   | { readonly kind: 'unapproved'; readonly release: UnapprovedRelease }
   | { readonly kind: 'emergency'; readonly emergency: EmergencyRestore }
   | { readonly kind: 'rollout'; readonly rollout: Rollout }

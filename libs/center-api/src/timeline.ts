@@ -34,6 +34,8 @@ export interface TimelineRelease extends TimelinePosition {
   /** The released namespaces that the app owns or uses. Empty for a private base that you cannot view. */
   readonly releases: readonly (NumberedRelease & {
     readonly isCurrent: boolean;
+    /** Set for a current release that has undone the previous one, so that a rollback without `to` cannot undo it. */
+    readonly isUndo?: true;
     /** For a rollback: the release that it restored. */
     readonly restores?: Int64;
   })[];
@@ -98,7 +100,7 @@ export interface TimelineJobs extends TimelinePosition {
   readonly event: JobEvent;
 }
 
-/** An audited action that no other row covers. An app's timeline has those on its locks, elections and jobs. */
+/** An audited action that no other row covers. An app's timeline has those on its trials, locks, elections and jobs. */
 export interface TimelineAction extends TimelinePosition {
   readonly kind: 'action';
   readonly entry: ActivityEntry;

@@ -1,4 +1,4 @@
-import { type Actor } from '@conclave/config-model';
+import { type Actor, type PassedChecks } from '@conclave/config-model';
 import { type Int64 } from './namespace.js';
 import { type DraftToRelease } from './release.js';
 
@@ -15,10 +15,14 @@ export interface CreateTrial {
 export interface TriedDraft {
   readonly app: string;
   readonly namespace: string;
-  /** The revision of the tried draft. The draft may have changed since then. */
+  /** The revision of the tried draft. The other fields apply only to that revision. */
   readonly draft: Int64;
+  /** Set when the draft has changed or was discarded since then. */
+  readonly isOutdated?: true;
   /** `unknown`: the instance has become unsupported since the trial began. */
   readonly state: 'applied' | 'pending' | 'rejected' | 'unknown';
+  /** For `applied`: what has succeeded with the draft, if anything has. A trial counts no requests, so they may be failing. */
+  readonly checks?: PassedChecks;
   /** The reason of a rejection. */
   readonly error?: string;
   /** The paths that keep their startup value, so the instance does not try them. */

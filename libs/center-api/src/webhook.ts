@@ -107,6 +107,13 @@ export function attemptResult({ status, serviceCode, error }: Partial<WebhookAtt
   ].join(', ');
 }
 
+/** The undelivered events of a webhook, including the one that is being retried. */
+export interface WaitingEvents {
+  readonly count: number;
+  /** True if the center has stopped counting, so that more may be waiting. */
+  readonly hasMore: boolean;
+}
+
 export interface WebhookDelivery {
   /** `idle`: no event yet. `retrying`: later events wait. `failed`: the last event was dropped. */
   readonly state: 'idle' | 'ok' | 'retrying' | 'failed';
@@ -117,6 +124,8 @@ export interface WebhookDelivery {
   readonly lastAttempt?: WebhookAttempt;
   /** Set while the state is `retrying`. Milliseconds since the Unix epoch. */
   readonly nextAttemptAt?: number;
+  /** Set while the state is `retrying`. */
+  readonly waiting?: WaitingEvents;
   /** True after a 410 response: the state is `failed`, and all events are dropped until a test succeeds. */
   readonly isStopped?: boolean;
 }

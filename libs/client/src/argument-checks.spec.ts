@@ -22,7 +22,7 @@ const rejected: readonly (readonly [message: string, call: Call])[] = [
   ['topic: is null, and must be a string', wrong(({ topics }) => topics.publish(null, 'x'))],
   ['options: is missing, and must be an object', wrong(({ services }) => services.register('web'))],
   ['dueAt: is a string, and must be a Date', wrong(({ schedules }) => schedules.claim('a', '2026-01-01'))],
-  ['configClass: is missing, and must be a class', wrong(({ config }) => config.ref())],
+  ['configClass: is missing, and must be a namespace, a class', wrong(({ config }) => config.ref())],
   ['endpoint: is missing, and must be a string', wrong(({ cluster }) => cluster.status())],
 ];
 

@@ -68,8 +68,8 @@ const options: Parameter = {
 const unchecked: Parameter = { name: 'argument', expected: 'anything', fits: () => true };
 const configClass: Parameter = {
   name: 'configClass',
-  expected: 'a class with @ConfigClass, or the result of configClass(…)',
-  fits: (given) => typeof given === 'function' || isObject(given),
+  expected: 'a namespace, a class with @ConfigClass, or the result of configClass(…)',
+  fits: (given) => isText(given) || typeof given === 'function' || isObject(given),
 };
 
 const promises = (...parameters: readonly Parameter[]): Signature => ({ rejects: true, parameters });

@@ -7,18 +7,20 @@ import {
   checkClientOptions,
   checkClusterArguments,
 } from './argument-checks.js';
-import { ApplicationPhase, attachSteps } from './base/application-phase.js';
+import { ApplicationPhase, attachSteps, stepsOf } from './base/application-phase.js';
 import { Backoff, type BackoffOptions, defaultBackoff } from './base/backoff.js';
 import { abortable, manyListenersController, settledWithin } from './base/cancellation.js';
 import { type ConnectionState } from './base/connection-state.js';
 import { type Duration, durationMs } from './base/duration.js';
 import { ClosedError, InvalidArgumentError, UnavailableError } from './base/errors.js';
+import { endingOf, exitCalls } from './base/exit/last-report.js';
 import { HeldCalls, HeldStore } from './base/held-store.js';
 import { type ClientWarning, type Host, nodeHost } from './base/host.js';
 import { type KvStore } from './base/kv-store.js';
 import { CountedHold, heldUntil, heldWhileSubscribed, type Holder } from './base/process-hold.js';
 import { checkNodeVersion } from './base/node-version.js';
 import { type Clock, nodeRuntime, type Runtime } from './base/runtime.js';
+import { warnOfSlowStart } from './base/slow-start.js';
 import { Stop, whenAborted } from './base/stop.js';
 import { StoreOutage } from './base/store-outage.js';
 import { attachStoreTime, StoreTime } from './base/store-time.js';
@@ -52,11 +54,16 @@ import { processRequests } from './requests/process-requests.js';
 import { ClientConfigs, type ConfigContext } from './config/client-configs.js';
 import { internalsOf } from './config/config-internals.js';
 import { type Configs } from './config/configs.js';
+import { isPrintedByPreload } from './config/model/preloaded.js';
+import { type Instance } from './instance/instance.js';
+import { withWrapper } from './instance/joining.js';
+import { joinInstance } from './instance/process-instances.js';
 import { type Kv } from './kv/kv.js';
 import { type Leases } from './lease/leases.js';
+import { withLiveVariables } from './live-variables.js';
+import { localStartOf, withTestVariables } from './local-start.js';
 import { clientNames, closeNames, readyNames } from './option-names.js';
 import { printAs } from './printing.js';
-import { ClientEnd } from './process/client-end.js';
 import { processFacts } from './process/process-role.js';
 import { scriptIdOf } from './process/script-id.js';
 import { type ClientNetwork } from './remote/client-network.js';
@@ -101,6 +108,11 @@ export interface ClientOptions extends NetworkOptions, MigrationOptions {
   readonly config?: Partial<ConfigOptions>;
   /** Opens connections to members. Default: `grpcTransport`. */
   readonly transport?: TransportFactory;
+  /**
+   * Locks, elections and schedules of an application that has started without a URL. With `memory`, they work within
+   * this process, which therefore always leads. Default: `fail`.
+   */
+  readonly localCoordination?: 'fail' | 'memory';
 }
 
 export interface CloseOptions {
@@ -180,7 +192,7 @@ const backgroundClock: Clock = {
  * ```ts
  * import { createClient } from '@conclave/client';
  *
- * const client = createClient({ endpoints: ['http://127.0.0.1:2379'] });
+ * const client = createClient();
  * try {
  *   await client.kv.put('greeting', 'hello');
  *   console.log((await client.kv.get('greeting'))?.text);
@@ -194,7 +206,12 @@ const backgroundClock: Clock = {
 export function createClient(given: ClientOptions = {}): ConclaveClient {
   checkClientOptions(given);
   checkOptionNames('createClient()', given, clientNames);
-  return assembleClient(given);
+  const warn: Host['warn'] = (warning) => hostOf(given).warn(warning);
+  const local = localStartOf(given, warn);
+  const options = local ? { ...given, ...local.client, config: { ...given.config, ...local.config } } : given;
+  const client = assembleClient(options, local?.connect);
+  warnOfSlowStart(stepsOf(client)!.phase, given.clock ?? backgroundClock, warn);
+  return client;
 }
 
 export type Connect = (...parts: Parameters<typeof remoteNetwork>) => {
@@ -219,7 +236,8 @@ export function assembleClient(given: ClientOptions, connect: Connect = remoteNe
   // With a simulated clock or network, each client stands for a process of its own.
   const isSimulated =
     (simulatedClockOf(options) ?? options.transport) !== undefined || connect !== remoteNetwork;
-  const config = isSimulated ? options.config : inThisProcess(options, network.username);
+  const resolved = isSimulated ? options.config : inThisProcess(options, network.username);
+  const config = resolved && withTestVariables(withWrapper(resolved, given.auth !== undefined, host.warn));
   const own: Host = { ...host, endpoints: addresses };
   const client = new StoreClient(store, runtime, backoff, keyPrefix, network, own, config, options);
   return client;
@@ -231,7 +249,7 @@ function simulatedClockOf({ clock }: ClientOptions): Clock | undefined {
 
 export function hostOf(options: ClientOptions): Host {
   // With a logger, warnings become log lines and are not emitted by the process.
-  const unheard = options.telemetry?.logger === undefined ? nodeHost.warn : () => undefined;
+  const unheard = options.telemetry?.logger === undefined ? printWarning : () => undefined;
   // On a simulated clock nothing keeps the process running: it might wait forever for time that does not
   // pass.
   const isReal = simulatedClockOf(options) === undefined;
@@ -240,6 +258,10 @@ export function hostOf(options: ClientOptions): Host {
   const script = isReal ? scriptIdOf(processFacts().script, process.argv.slice(2)) : undefined;
   const own: Host = { ...nodeHost, warn: options.onWarning ?? unheard, hold, countRequests, script };
   return observedHost(own, telemetryOf(options.telemetry));
+}
+
+function printWarning(warning: ClientWarning): void {
+  if (!isPrintedByPreload(warning)) nodeHost.warn(warning);
 }
 
 function backoffOf(retry: RetryOptions): BackoffOptions {
@@ -303,6 +325,8 @@ export class StoreClient implements ConclaveClient {
   private readonly host: Host;
   private readonly outage: StoreOutage;
   private readonly optionWarnings: OptionWarnings;
+  /** Set once the client reports. */
+  private instance: Instance | undefined;
   private closed: Promise<void> | undefined;
   /** Resolves when the instance's end is reported, and the configuration is no longer read. */
   private configsClosed: Promise<void> | undefined;
@@ -348,7 +372,6 @@ export class StoreClient implements ConclaveClient {
     attachStoreTime(this, this.context.time);
     this.locks = new Locks(this.context);
     this.elections = new Elections({ ...this.context, acquiring: this.campaigning });
-    const end = new ClientEnd(network.exitRoute);
     attachSteps(this, {
       phase: this.phase,
       stopCampaigning: () => this.campaigning.close(stoppedError()),
@@ -357,10 +380,13 @@ export class StoreClient implements ConclaveClient {
       closeWithin: (drainMs, crashed) => this.closeWithin(drainMs, crashed),
       detachWaits: () => this.acquiring.detach(),
       exit: () => this.context.exitClaims.exit(() => undefined),
-      signal: () => end.signal(),
-      reportExit: (code) => end.callsAtExit(code),
+      signal: () => this.instance?.onSignal(true),
+      reportExit: (code) => {
+        const last = this.instance?.writer.lastReport();
+        return last ? exitCalls(last, endingOf(code, this.instance!.isSignalled)) : [];
+      },
     });
-    this.configs = new ClientConfigs(this.configContext(store, end), config);
+    this.configs = new ClientConfigs(this.configContext(store), config && withLiveVariables(config, warn));
     this.config = this.configs;
     this.services = new Services(this.context);
     this.topics = new Topics(this.context);
@@ -423,7 +449,7 @@ export class StoreClient implements ConclaveClient {
     };
   }
 
-  private configContext(store: KvStore, end: ClientEnd): ConfigContext {
+  private configContext(store: KvStore): ConfigContext {
     const { absolute, watches: prefixedWatches, leases } = this.background;
     const { clock, random } = this.runtime;
     const { newBackoff, log } = this.context;
@@ -442,10 +468,11 @@ export class StoreClient implements ConclaveClient {
       telemetry,
       holder,
       phase: this.phase,
-      end,
+      exitRoute: this.network.exitRoute,
       onIdle: holder.hold === undefined ? undefined : holder.onIdle,
       countRequests: holder.countRequests,
       script: holder.script,
+      joinInstance: (part) => (this.instance = joinInstance(part)),
       coordination: () => log.current(),
       coordinationChanges$: log.changes$,
     };

@@ -130,6 +130,7 @@ export {
   type ConfigValidation,
   type SchemaClassDefinition,
 } from './config/model/config-class.js';
+export { type CheckedShape, type ConfigValueOf } from './config/model/inline-classes.js';
 export { type StandardSchema } from './config/model/standard-schema.js';
 export { type ConfigIdentity, type ConfigOptions, type StartMode } from './config/model/config-options.js';
 export { type ConfigChange, type ConfigRef } from './config/serving/config-ref.js';

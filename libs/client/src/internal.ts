@@ -6,13 +6,14 @@ export { internal, type InternalConfigOptions } from './config/model/config-opti
 export { identityOf } from './config/admitting/wrapper-check.js';
 export { type ConfigInternals, internalsOf } from './config/config-internals.js';
 export { CacheNote } from './config/receiving/cache-note.js';
-export { isReady } from './config/reporting/combined-report.js';
+export { isReady } from './instance/combined-report.js';
 export { noResult } from './config/reporting/health-checks.js';
 export { startupDocuments } from './config/receiving/startup-release.js';
 export { failuresMax } from './config/serving/health-verdict.js';
 export { presumedStartMs } from './config/serving/outcomes.js';
+export { type HttpPorts, type SharedInstance } from './base/shared-report.js';
 export { filesIn } from './process/application-files.js';
-export { InstanceChannel, instanceVariable, type SharedInstance } from './process/instance-channel.js';
+export { InstanceChannel, instanceVariable } from './process/instance-channel.js';
 export { planOf as processPlanOf, type ProcessPlan, variablesToSet } from './process/process-plan.js';
 export { thisProcess } from './process/this-process.js';
 export { fromUrl } from './remote/remote-network.js';

@@ -63,6 +63,7 @@ export const configNames = namesOf<ConfigOptions>()({
   appKey: true,
   secretKeys: true,
   holdRelease: true,
+  liveVariables: true,
   restartOnly: true,
   restartsApplication: true,
   files: true,
@@ -97,6 +98,7 @@ export const connectionNames = namesOf<Omit<ClientOptions, 'config'>>()({
   onWarning: true,
   telemetry: { tracer: true, activeSpan: true, meter: true, logger: true },
   transport: true,
+  localCoordination: true,
 });
 
 export const changeNames = namesOf<ChangeOptions>()({

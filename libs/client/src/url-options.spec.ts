@@ -19,6 +19,8 @@ beforeEach(() => void vi.stubEnv('CONCLAVE_URL', url));
 afterEach(() => void vi.unstubAllEnvs());
 
 describe('CONCLAVE_URL', () => {
+  const usesUrl = { [internal]: { usesUrl: true } };
+
   it("supplies every option, whatever the CLI's variables say", () => {
     vi.stubEnv('CONCLAVE_ENDPOINTS', '127.0.0.1:3').stubEnv('CONCLAVE_ENV', 'dev');
     expect(resolveOptions({})).toEqual({
@@ -26,7 +28,7 @@ describe('CONCLAVE_URL', () => {
       endpoints: ['http://127.0.0.1:1', 'http://127.0.0.1:2'],
       auth: { username: 'shop', password: 'SECRET' },
       scope: 'app',
-      config: { app: 'shop', env: 'prod', appKey },
+      config: { app: 'shop', env: 'prod', appKey, ...usesUrl },
     });
   });
 
@@ -48,11 +50,17 @@ describe('CONCLAVE_URL', () => {
 
   it('is overridden by each other option', () => {
     const given = { auth: 'none', scope: 'env', config: { app: 'pay', env: 'dev', cache: false } } as const;
-    expect(resolveOptions(given)).toEqual({ ...given, [fromUrl]: true, endpoints: expect.any(Array) });
+    expect(resolveOptions(given)).toEqual({
+      ...given,
+      [fromUrl]: true,
+      endpoints: expect.any(Array),
+      config: { ...given.config, ...usesUrl },
+    });
     expect(resolveOptions({ config: { appKey: '' } }).config).toEqual({
       app: 'shop',
       env: 'prod',
       appKey: '',
+      ...usesUrl,
     });
     expect(resolveOptions({ keyPrefix: 'shop/' }).scope).toBeUndefined();
   });

@@ -43,15 +43,15 @@ export function scopeOptionOf(given: GivenOptions, url: ConnectionUrl | undefine
   return scope === undefined ? {} : { scope };
 }
 
+export function missingEndpointsMessage(): string {
+  return `endpoints: is missing, and ${whyNoUrl(environment())}; pass endpoints, or set the variable to the output of \`conclave tokens create APP --url\` (the commands of \`conclave run\` and \`conclave lock\` inherit it only with --pass-credentials)`;
+}
+
 /** Completes the given options from `CONCLAVE_URL`. @throws InvalidArgumentError */
 export function resolveOptions(given: GivenOptions): ResolvedOptions {
   const url = connectionUrlOf(given);
   const endpoints = given.endpoints ?? url?.endpoints;
-  if (endpoints === undefined) {
-    throw new InvalidArgumentError(
-      `endpoints: is missing, and ${whyNoUrl(environment())}; pass endpoints, or set the variable to the output of \`conclave tokens create APP --url\` (the commands of \`conclave run\` and \`conclave lock\` inherit it only with --pass-credentials)`,
-    );
-  }
+  if (endpoints === undefined) throw new InvalidArgumentError(missingEndpointsMessage());
   const auth = given.auth ?? (url?.token === undefined ? undefined : credentialsIn(url.token));
   const config = configOf(given.config, url);
   if (config !== undefined && config.env === undefined && !isTestTransport(given.transport))
@@ -64,7 +64,7 @@ export function resolveOptions(given: GivenOptions): ResolvedOptions {
     ...(auth === undefined ? {} : { auth }),
     ...(url && { defaultCa: url.ca?.join('\n') }),
     ...scopeOptionOf(given, url),
-    config: withPreloaded(config, endpoints),
+    config: withPreloaded(url === undefined ? config : withUrl(config), endpoints),
   };
 }
 
@@ -106,6 +106,11 @@ function configOf(given: GivenOptions['config'], url: ConnectionUrl | undefined)
     ...(env === undefined ? {} : { env }),
     ...(appKey === undefined ? {} : { appKey }),
   };
+}
+
+/** The URL also determines the names of live variables, and whether the client can join `conclave run`. */
+function withUrl(config: InternalConfigOptions | undefined): InternalConfigOptions | undefined {
+  return config && { ...config, [internal]: { ...config[internal], usesUrl: true } };
 }
 
 /**

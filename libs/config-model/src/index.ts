@@ -11,10 +11,12 @@ export {
 } from './drafts/merge-versions.js';
 export { isSameOrAbsent, mapsAbove } from './drafts/path-changes.js';
 export { PathSelection } from './drafts/path-selection.js';
+export { type SeenValues, storedValueReader, unseenPaths } from './drafts/seen-values.js';
 export { takeValues } from './drafts/take-values.js';
 export { copyValues } from './editing/copy-values.js';
 export { type PartialDraft, withoutChanges } from './drafts/without-changes.js';
 export { editDocument } from './editing/edit-document.js';
+export { parseForEdit } from './editing/located-document.js';
 export { encodeFileName, isIgnoredName } from './file-names.js';
 export { fileOf, fileTextOf, FolderPaths, formatOfFile, type Placed, placeOf } from './folder-layout.js';
 export { FolderManifest, type ManifestDocument, manifestFile } from './folder-manifest.js';
@@ -34,7 +36,7 @@ export {
   renderDocument,
 } from './formats/document.js';
 export { type DocumentWarning } from './formats/objection.js';
-export { decodeText } from './formats/encoding.js';
+export { decodeText, decodeTextLeniently } from './formats/encoding.js';
 export { flatten, unflatten } from './formats/flatten.js';
 export { editPathsMax } from './limits.js';
 export { valueAt } from './formats/path-resolver.js';
@@ -279,7 +281,7 @@ export {
 export { type ConfigTree, type ConfigValue, isTree, sameValue, setMember } from './value.js';
 export { atOnce } from './steps.js';
 export { rolloutOfRule, rolloutRulePrefix } from './gray/rollout-rule.js';
-export { type InstanceHealth, isFailing } from './rows/instance-health.js';
+export { type InstanceHealth, isFailing, lateStartOf, lateStartReasons } from './rows/instance-health.js';
 export {
   leastReassuring,
   rotatedDetailsMax,
@@ -347,6 +349,7 @@ export { type Misspelling, misspellingsIn } from './declared/misspellings.js';
 export { mergeKeys } from './declared/merge-keys.js';
 export { secretMask, SecretPaths } from './declared/secret-paths.js';
 export { editDistance, nearest } from './nearest.js';
+export { formatBytes, formatDuration, formatElapsed, parseDuration, unitMs } from './units.js';
 export { type OutputFormat, outputFormats, renderOutput } from './output/render-output.js';
 export { type EnvExport, literalValuesHeader, renderEnvExport } from './output/env-export.js';
 export { isJsonContainer, keepsAsText, keepsJsonAsText, mayBeVariableText } from './editing/variable-text.js';
@@ -374,7 +377,7 @@ export {
 } from './output/variable-policy.js';
 export { secretVariablesIn, secretVariablesMark } from './output/secret-variables.js';
 export { mergeNamespaces } from './output/merge-namespaces.js';
-export { type ParseCache, setParseCache } from './formats/parse-cache.js';
+export { type ParseCache, type ParseOutcome, setParseCache } from './formats/parse-cache.js';
 export { certificatesIn } from './connection/certificates.js';
 export {
   appKeyFor,

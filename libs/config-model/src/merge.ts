@@ -49,7 +49,7 @@ function mergeAt(below: ConfigTree, above: ConfigTree, depth: number): ConfigTre
   }
   // New documents cannot have a path both flat and nested. In older ones the nested value takes precedence.
   for (const [name, inside] of over.moved) layMember(result, name, inside, depth + 1);
-  for (const [name, value] of Object.entries(over.members)) layMember(result, name, value, depth + 1);
+  for (const name of Object.keys(over.members)) layMember(result, name, over.members[name]!, depth + 1);
   return withFlatNamesReachable(result);
 }
 

@@ -1,12 +1,15 @@
-import { readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { configClass, type ConfigRef } from '@conclave/client';
 import { type ReleaseOutcome } from '@conclave/client/admin';
 import { beforeAll, describe, expect, it } from 'vitest';
+import { useSamples } from '../../docs/samples.js';
 import { Retries } from '../../e2e/center/retries.js';
 import { quickTargets } from '../../members/targets.js';
-import { freePorts, repositoryRoot } from '../../members/member-process.js';
+import { freePorts } from '../../members/member-process.js';
 import { ImportFixture } from '../import-fixture.js';
+
+const samples = await useSamples('access-pipeline');
 
 const Application = configClass<Retries>({
   name: 'Application',
@@ -25,8 +28,7 @@ describe.each(quickTargets)('conclave config on %s', (kind) => {
   });
 
   it('releases to running instances from a pipeline, and waits for them', async () => {
-    const guide = readFileSync(join(repositoryRoot, 'docs/guides/pipelines.md'), 'utf8');
-    const pipeline = /```sh\n(.*?)```/s.exec(guide)?.[1] ?? '';
+    const pipeline = `${samples.take('config release').code} --bake 1s`;
     expect(retries.value.max).toBe(3);
     const { code, stdout, stderr } = await fixture.script(pipeline);
     expect(stderr + stdout.toString()).toMatch(/applied 1 of 1/);

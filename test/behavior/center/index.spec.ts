@@ -9,7 +9,12 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from
 import { IndexPosition } from '../../../apps/center/src/activity/index/entities/index-position.js';
 import { openIndexDatabase } from '../../../apps/center/src/activity/index/index-database.js';
 import { Projector } from '../../../apps/center/src/activity/index/projector.js';
-import { openTestCenter, person, type TestCenter } from '../../../apps/center/src/testing/test-center.js';
+import {
+  openTestCenter,
+  person,
+  type TestCenter,
+  userWith,
+} from '../../../apps/center/src/testing/test-center.js';
 import { indexedRowsIn } from '../../e2e/center/indexed-rows-in.js';
 import { PostgresServer, postgresPrograms } from '../../e2e/sdk/postgres-server.js';
 
@@ -95,6 +100,51 @@ describe.each(databases)('search and audit on %s', (kind) => {
     expect(await found('sooner')).toMatchObject([{ kind: 'release', release: '1', text: 'Pay sooner' }]);
     await release('billing', 'retry:\n  max: 5\n');
     expect(await found('payments')).toEqual([]);
+  });
+
+  it('names the groups that it has cut, and finds the rest beyond one batch', async () => {
+    await release('billing', Array.from({ length: 600 }, (_, at) => `key${at}: old-cache\n`).join(''));
+    expect(await found('old-cache')).toHaveLength(8);
+    const search = (limit: number) => center.search.find(ann, { text: 'old-cache', limit });
+    expect(await search(599)).toMatchObject({ found: { length: 599 }, more: ['value'] });
+    const all = await search(600);
+    expect([new Set(all.found.map(({ path }) => path)).size, all.more]).toEqual([600, undefined]);
+  });
+
+  it('finds inherited values that are not overridden, if the caller can view both namespaces', async () => {
+    await release('limits', 'redis:\n  url: old-cache\n  replica: old-cache\n');
+    const billing = { env: 'prod', app: 'shop', namespace: 'billing' };
+    await center.drafts.save(ann, billing, {
+      content: 'redis.replica: own\n',
+      extends: ['shop/limits'],
+      seen: '0',
+    });
+    await center.releases.release(ann, { env: 'prod', documents: [billing] });
+    const inheritedFrom = { app: 'shop', namespace: 'limits' };
+    const inherited = { kind: 'value', ...billing, path: 'redis.url', text: 'old-cache', inheritedFrom };
+    expect((await found('old-cache')).slice(2)).toEqual([inherited]);
+    expect(await found('billing old-cache')).toEqual([inherited]);
+    for (const [namespace, count] of [
+      ['billing', 0],
+      ['limits', 2],
+    ] as const) {
+      const viewer = userWith('vic', `config:viewer:prod/shop/${namespace}`);
+      expect((await center.search.find(viewer, { text: 'old-cache' })).found).toHaveLength(count);
+    }
+  });
+
+  it('finds the changed values of a draft that parses, for its viewers and without ciphertext', async () => {
+    await release('billing', 'kept: needle\n');
+    const billing = { env: 'prod', app: 'shop', namespace: 'billing' };
+    const content = 'kept: needle\nadded: needle\nlist: [needle, "enc:v1:own:AAAA"]\n';
+    const { revision } = await center.drafts.save(ann, billing, { content, seen: '0' });
+    const drafted = async (text: string) => (await found(text)).filter(({ isDraft }) => isDraft);
+    await expect.poll(() => drafted('needle')).toMatchObject([{ path: 'added' }, { path: 'list' }]);
+    expect(await drafted('enc:v1')).toEqual([]);
+    const other = userWith('vic', 'config:viewer:prod/shop/limits');
+    expect((await center.search.find(other, { text: 'needle' })).found).toEqual([]);
+    await center.drafts.save(ann, billing, { content: `${content}timeout`, seen: revision });
+    await expect.poll(() => drafted('needle')).toEqual([]);
   });
 
   it('writes its position only once per 1,000 instance reports', async () => {

@@ -1,9 +1,7 @@
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { encodeInstance, instanceKey } from '@conclave/config-model';
 import { beforeAll, describe, expect, it } from 'vitest';
+import { codeWith } from '../../docs/markdown.js';
 import { Retries } from '../../e2e/center/retries.js';
-import { repositoryRoot } from '../../members/member-process.js';
 import { useFixture } from '../behavior-fixture.js';
 
 const env = 'prod';
@@ -42,8 +40,9 @@ describe('a rerun pipeline', () => {
   it('releases once, also with a script that rolls back on any error', async () => {
     await createApp('shop');
     await startInstance('shop');
-    const guide = readFileSync(join(repositoryRoot, 'docs/guides/pipelines.md'), 'utf8');
-    const documented = /```sh\n(.*?)```/s.exec(guide)?.[1]?.replace('--wait', '--bake 1s --wait') ?? '';
+    const sample = await codeWith('docs/guides/access.md', 'set -eu');
+    // This environment is not marked as production, so it needs the flags that the manual names for that case.
+    const documented = `${sample} --bake 1s --wait --rollback-on-failure`;
     const legacy = documented.replace('--rollback-on-failure', '|| conclave config rollback shop/billing');
     for (const script of [documented, documented, legacy]) {
       expect(await fixture.script(script)).toMatchObject({ code: 0 });

@@ -40,6 +40,13 @@ it('prints at most eight lines for a harmless release of one live key, and state
   expect(text.trimEnd().split('\n').length, text).toBeLessThanOrEqual(8);
   expect(text).toMatch(/^verdict: working: no errors seen in \d+ requests; 1 change handler$/m);
   expect(text).not.toMatch(/override|environment:/);
+  expect(await fixture.run('config history shop/main')).toMatch(/^2 \(current\) \(no errors seen\) /m);
+});
+
+it('lists an instance without a release number before the first release', async () => {
+  await fixture.run('config set early/main max=1 --create');
+  fixture.instance({ app: 'early' }).config.document$('main').subscribe();
+  await expect.poll(() => fixture.run('config instances early')).toContain(' main (no release received) ');
 });
 
 it('names an override or a needed restart only with a release of its key', async () => {

@@ -1,26 +1,21 @@
-import { readFileSync } from 'node:fs';
 import { expect, it, vi } from 'vitest';
+import { codeWith } from '../../docs/markdown.js';
 import { Operator } from '../../e2e/cli/operator.js';
 import { clusterFlag, createMembers } from '../in-process-member.js';
 
-/** The `conclave` commands in the code blocks of one section. */
-function commandsOf(page: string, heading: string): string[] {
-  const text = readFileSync(new URL(`../../../docs/operations/${page}`, import.meta.url), 'utf8');
-  const section = text.split(/^## /m).find((part) => part.startsWith(heading)) ?? '';
-  return [...section.matchAll(/^conclave ([^#\n]+)/gm)].map((match) => match[1].trim());
-}
+/** The manual's commands for a member that joins, also after a recovery from quorum loss. */
+const runbook = await codeWith('docs/operations/maintenance.md', 'member add b');
+const [add, promote] = runbook.match(/(?<=^conclave )member (add|promote) .*/gm)!;
 
 it.each([
-  ['troubleshooting.md', 'Recover from quorum loss', 'b', /^$/],
-  ['cluster.md', 'Add a member', 'd', /^$/],
-  ['cluster.md', 'Add a second voter', 'b', /promoted automatically/],
-])('%s, "%s": a single member keeps serving while another joins', async (page, heading, name, notice) => {
-  const members = await createMembers('first', name);
+  ['as a learner', [add, promote], /^$/],
+  ['as the second voter', [add.replace(' --learner', '')], /promoted automatically/],
+])('a single member keeps serving while another joins %s', async (_, [addition, ...rest], notice) => {
+  const members = await createMembers('first', 'b');
   const [first, joining] = members;
   await first.start();
   const cli = new Operator(first.address);
-  const [add, ...rest] = commandsOf(page, heading);
-  expect((await cli.run(add.replace(/http:\S+/, joining.peerUrl))).stderr).toMatch(notice);
+  expect((await cli.run(addition.replace(/https:\S+/, joining.peerUrl))).stderr).toMatch(notice);
   await cli.run('put before start');
   await joining.start(clusterFlag(members), '--initial-cluster-state=existing');
   for (const command of rest) await vi.waitFor(() => cli.run(command));

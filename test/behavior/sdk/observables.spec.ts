@@ -1,13 +1,12 @@
-import { readFileSync } from 'node:fs';
 import { type ConclaveClient, type ConclaveError, configClass } from '@conclave/client';
 import { type Observable, Subscription } from 'rxjs';
 import { beforeAll, describe, expect, it, vi } from 'vitest';
+import { readPage, readSection } from '../../docs/markdown.js';
 import { password, rootAuth, useFixture } from '../behavior-fixture.js';
 import { type InProcessMember } from '../in-process-member.js';
 
 const fixture = useFixture();
 const Settings = configClass({ name: 'Settings', namespace: 'main', validate: (value) => ({ value }) });
-const read = (path: string) => readFileSync(new URL(`../../../${path}`, import.meta.url), 'utf8');
 
 type Source = Observable<unknown>;
 
@@ -23,6 +22,7 @@ const sources: Record<string, (client: ConclaveClient) => Source | Promise<Sourc
   'config.current$()': ({ config }) => config.current$('main'),
   'config.snapshot$()': ({ config }) => config.snapshot$(),
   'config.status$': ({ config }) => config.status$,
+  'ref.current$': async ({ config }) => (await config.ref(Settings)).current$,
   'ref.changes$': async ({ config }) => (await config.ref(Settings)).changes$,
   'ref.select()': async ({ config }) => (await config.ref(Settings)).select((value) => value),
   'lease.state$': async ({ leases }) => (await leases.grant()).state$,
@@ -40,7 +40,9 @@ const sources: Record<string, (client: ConclaveClient) => Source | Promise<Sourc
 
 /** The reference's table is the expectation. */
 const documented = [
-  ...read('docs/reference/observables.md').matchAll(/^\| `(\S+)` \| (.+?) \| (.+?) \| (.+?) \|$/gm),
+  ...readSection('docs/reference/sdk.md', 'Observables').matchAll(
+    /^\| `(\S+)` \| (.+?) \| (.+?) \| (.+?) \|$/gm,
+  ),
 ].map(([, name, first, denied, closed]) => ({ name: name!, first, denied, closed }));
 
 function observe(source$: Source, all = new Subscription()) {
@@ -85,7 +87,7 @@ beforeAll(async () => {
 
 it('documents every Observable of the API', () => {
   expect(documented.map(({ name }) => name)).toEqual(Object.keys(sources));
-  const members = read('libs/client/api/client.api.md').matchAll(
+  const members = readPage('libs/client/api/client.api.md').matchAll(
     /^ {4}(?:readonly )?([\w$]+)(?:[(<].*)?: Observable</gm,
   );
   const known = Object.keys(sources).map((name) => /\.([\w$]+)/.exec(name)![1]);

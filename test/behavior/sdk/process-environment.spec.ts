@@ -15,7 +15,10 @@ beforeEach(() => {
     'print.mjs':
       'const { HOST, PORT, OTHER } = process.env; console.log(JSON.stringify([HOST, PORT, OTHER]));',
     'client.mjs': `import { createClient } from '${preloadModule('../index.js')}';
-      const attempt = async () => createClient().close().then(() => 'created');
+      const attempt = async () => {
+        await using client = createClient({ onWarning() {} });
+        return await client.kv.get('key').then(() => 'connected');
+      };
       const inherited = await attempt().catch(({ message }) => message);
       process.env.CONCLAVE_URL += '&scope=app';
       console.log(JSON.stringify([inherited, await attempt()]));`,
@@ -45,6 +48,6 @@ it('the preload does not start a process that has no URL, or may be a test', asy
 it('a test without the preload ignores the URL that it has inherited, and uses its own', async () => {
   expect(await jsonOfNode(folder, ['client.mjs'], { CONCLAVE_URL: url, VITEST: 'true' })).toEqual([
     expect.stringContaining('a test ignores CONCLAVE_URL'),
-    'created',
+    'connected',
   ]);
 });

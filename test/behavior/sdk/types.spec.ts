@@ -7,12 +7,13 @@ import { ConfigModule, ConfigService } from '@nestjs/config';
 import { NestFactory } from '@nestjs/core';
 import { beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 import { z } from 'zod';
-import { codeWith } from '../../docs/markdown.js';
+import { useSamples } from '../../docs/samples.js';
 import { loadSample } from '../../e2e/sdk/page-files.js';
 import { conclaveProgram } from '../../members/member-process.js';
 import { useFixture } from '../behavior-fixture.js';
 import { jsonOfNode, preloadModule } from './child-process.js';
 
+const manual = await useSamples('nest-types');
 const fixture = useFixture();
 
 interface Sample {
@@ -131,8 +132,8 @@ it('a config class gets the declared type', async () => {
   expect({ ...ref.value }).toEqual(byName(cells, ({ value }) => value));
 });
 
-it('the class of docs/reference/types.md gets the values in its comments', async () => {
-  const sample = await codeWith('docs/reference/types.md', 'class Settings');
+it('the class of docs/guides/nest.md gets the values in its comments', async () => {
+  const sample = manual.take('class Settings').code;
   const { Settings } = await loadSample<{ Settings: new () => object }>(sample);
   const till = { ...id, app: 'till' };
   // The defaults equal two of the results, so the first release shows that the class reads each key.

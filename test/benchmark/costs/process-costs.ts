@@ -5,6 +5,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { MemberCluster } from '../../members/member-cluster.js';
 import { conclaveProgram, MemberProcess } from '../../members/member-process.js';
+import { childrenCpuMs } from '../cpu-time.js';
 import { type RatioRow } from '../ratio-row.js';
 import { alternate } from '../rounds.js';
 
@@ -13,8 +14,6 @@ const startUpMs = 30_000;
 const warmUpMs = 150_000;
 const idleRoundMs = 4_000;
 const runsPerRound = 5;
-/** The unit of the times in proc(5). */
-const msPerTick = 10;
 
 /**
  * Measures the CPU time of an idle member and of `conclave config get`. Linux only.
@@ -109,9 +108,9 @@ async function measureGet(rounds: number): Promise<RatioRow> {
     const commands = { get: config('get', 'shop/main'), empty: ['-e', '0'] };
     const name = 'CPU time of `conclave config get`, over an empty Node.js process';
     const { get, empty } = await alternate(name, ['get', 'empty'], rounds, async (side) => {
-      const before = childrenMs();
+      const before = childrenCpuMs();
       for (let count = 0; count < runsPerRound; count++) await run(commands[side]);
-      return (childrenMs() - before) / runsPerRound;
+      return (childrenCpuMs() - before) / runsPerRound;
     });
     const [dividend, divisor] = [
       { name: 'config get', figures: get },
@@ -121,10 +120,4 @@ async function measureGet(rounds: number): Promise<RatioRow> {
   } finally {
     await member.remove();
   }
-}
-
-/** The CPU time of this process's children that have exited. */
-function childrenMs(): number {
-  const [user, system] = readFileSync('/proc/self/stat', 'utf8').split(') ')[1].split(' ').slice(13, 15);
-  return (Number(user) + Number(system)) * msPerTick;
 }

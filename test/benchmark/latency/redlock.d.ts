@@ -1,4 +1,4 @@
-// The part of redlock 4 that the benchmark uses. Its published types would install those of two older Redis clients.
+// The part of redlock 4 that the benchmark and the tests use. Its published types would install those of two older Redis clients.
 declare module 'redlock' {
   import { type Redis } from 'ioredis';
 
@@ -7,6 +7,6 @@ declare module 'redlock' {
       servers: readonly Redis[],
       options: { retryCount: number; retryDelay: number; retryJitter: number },
     );
-    lock(resource: string, ttlMs: number): PromiseLike<{ unlock(): Promise<void> }>;
+    lock(resource: string | readonly string[], ttlMs: number): PromiseLike<{ unlock(): Promise<void> }>;
   }
 }

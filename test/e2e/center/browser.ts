@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { type AxeResults } from 'axe-core';
-import { type Browser, chromium, type LaunchOptions, type Page } from 'playwright-core';
+import { type Browser, chromium, type LaunchOptions, type Locator, type Page } from 'playwright-core';
 
 /** The path of a browser on this machine, preferably the one that starts fastest. Without one, its tests are skipped. */
 export const browserPath: string | undefined = [
@@ -71,6 +71,25 @@ export async function submitLogin(page: Page, user: string, password: string): P
   await page.getByLabel('Username').fill(user);
   await page.getByLabel('Password').fill(password);
   await page.keyboard.press('Enter');
+}
+
+/** Clicks twice in one task, so the page cannot render in between. */
+export async function clickTwice(button: Locator): Promise<void> {
+  await button.click({ trial: true });
+  await button.evaluate((element: { click(): void }) => {
+    element.click();
+    element.click();
+  });
+}
+
+/** What makes the page unusable at its present width: sideways scrolling, and rows whose name has no room. */
+export function overflows(page: Page): Promise<readonly string[]> {
+  return page.evaluate<string[]>(`[
+    ...(document.documentElement.scrollWidth > document.documentElement.clientWidth ? ['the page scrolls sideways'] : []),
+    ...[...document.querySelectorAll('td:has([data-line]):first-child')]
+      .filter((cell) => cell.checkVisibility() && cell.offsetWidth < 100)
+      .map((cell) => cell.textContent + ' has ' + cell.offsetWidth + ' px'),
+  ]`);
 }
 
 /** The elements of the main area that have the color of success. */

@@ -2,7 +2,7 @@ import { CenterClient, type Failure, type FrozenDraft, type JobStatus } from '@c
 import { type Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { sdkInstallation } from '../../docs/sdk-installation.js';
-import { browserPath, obstacles } from './browser.js';
+import { browserPath, clickTwice, obstacles } from './browser.js';
 import { CenterFixture } from './center-fixture.js';
 import { intercept } from './intercept.js';
 import { Retries } from './retries.js';
@@ -11,7 +11,7 @@ import { usePage } from './use-page.js';
 
 describe.skipIf(browserPath === undefined)('the console without authentication', () => {
   const openedPage = usePage((complaint) =>
-    /status of (502 .*\/rollbacks|503 .*\/envs|500 .*\/apps)$/.test(complaint),
+    /status of (502 .*\/rollbacks|503 .*\/(envs|cluster)|500 .*\/apps|404 .*\/gone\b.*)$/.test(complaint),
   );
   let fixture: CenterFixture;
   let center: CenterClient;
@@ -27,9 +27,15 @@ describe.skipIf(browserPath === undefined)('the console without authentication',
   const open = (path: string): Promise<unknown> => page.goto(`${fixture.url}/console${path}`);
   const text = (words: string | RegExp) => page.getByText(words).first();
 
+  it('has an audit log before the first environment', async () => {
+    await open('/-/environments');
+    await page.getByRole('link', { name: 'Audit log' }).click();
+    await page.getByRole('heading', { name: 'Audit log' }).waitFor();
+  });
+
   it('leads from nothing to the first running instance', async () => {
     await open('/');
-    await page.getByRole('button', { name: 'Release this value' }).click();
+    await clickTwice(page.getByRole('button', { name: 'Release this value' }));
     await text('Waiting for shop').waitFor();
     const install = await page.locator('pre').first().innerText();
     expect(install.replace(' reflect-metadata', ''), 'as in the README').toBe(
@@ -44,13 +50,14 @@ describe.skipIf(browserPath === undefined)('the console without authentication',
 
   it('creates a connection URL for the first service, whose module then needs no options', async () => {
     await page.getByRole('button', { name: 'Create connection URL' }).click();
-    await page.getByRole('button', { name: 'Create token' }).click();
+    await clickTwice(page.getByRole('button', { name: 'Create token' }));
     expect(await text(/^CONCLAVE_URL=/).innerText()).toContain(
       `'conclave://${new URL(fixture.url).host}?env=dev&app=shop&scope=app&token=shop@dev/`,
     );
     expect(await obstacles(page)).toEqual([]);
     await page.getByRole('button', { name: 'Done' }).click();
     expect(await page.locator('pre').nth(1).innerText()).toContain('ConclaveModule.forRoot(),');
+    expect(await center.appTokens()).toHaveLength(1);
   });
 
   it('turns single letters off, and has the focus back after a dialog', async () => {
@@ -96,6 +103,91 @@ describe.skipIf(browserPath === undefined)('the console without authentication',
     beforeAll(async () => void (await center.createEnv({ name: 'prod' })));
     // An open page would keep polling for what only the fakes had.
     afterEach(() => page.goto('about:blank'));
+
+    it('keeps the filters of the audit log in another environment, and accepts composed text', async () => {
+      await open('/dev/-/audit?changed=retry.max');
+      await page.getByLabel('Changed key').press('Home');
+      await page.keyboard.type('abc');
+      await page.getByLabel('User', { exact: true }).focus();
+      const devtools = await page.context().newCDPSession(page);
+      for (const text of ['z', 'zh', 'zhang'])
+        await devtools.send('Input.imeSetComposition', {
+          text,
+          selectionStart: text.length,
+          selectionEnd: text.length,
+        });
+      await devtools.send('Input.insertText', { text: '张' });
+      await page.waitForURL(({ searchParams }) => searchParams.get('by') === '张');
+      await page.getByRole('combobox', { name: 'Environment' }).selectOption('prod');
+      await page.waitForURL('**/prod/-/audit?*');
+      expect(Object.fromEntries(new URL(page.url()).searchParams)).toEqual({
+        by: '张',
+        changed: 'abcretry.max',
+      });
+    });
+
+    it('advances relative times, and adds audit entries that cause no live event', async () => {
+      await open('/dev/-/audit');
+      await page.locator('time').first().waitFor();
+      await center.coordination.addKeyPrefix('go/');
+      const entry = page.locator('.list > div').filter({ hasText: 'go/' });
+      const age = entry.locator('time').first();
+      const first = await age.innerText();
+      await expect.poll(() => age.innerText()).not.toBe(first);
+    });
+
+    it("keeps an unsaved description in another language, and follows another user's change", async () => {
+      await open('/-/environments');
+      const panel = page.getByRole('region', { name: 'prod' });
+      const field = panel.getByRole('textbox');
+      await field.fill('mine');
+      await page.getByRole('button', { name: '中文' }).click();
+      await page.getByRole('button', { name: 'English' }).click();
+      expect(await field.inputValue()).toBe('mine');
+      await center.lifecycle.changeEnv('prod', { description: 'theirs' });
+      await panel.getByText('Another user has changed it to “theirs”').waitFor();
+      await panel.getByRole('button', { name: 'Save' }).click();
+      await panel.getByRole('status').waitFor({ state: 'detached' });
+      await expect.poll(() => center.envs()).toContainEqual(expect.objectContaining({ description: 'mine' }));
+      await panel.getByRole('button', { name: 'Move up', disabled: false }).waitFor();
+      await center.lifecycle.changeEnv('prod', { description: 'newest' });
+      await expect.poll(() => field.inputValue()).toBe('newest');
+    });
+
+    it("shows neither a deleted namespace's values, nor a purged one's history", async () => {
+      const name = { env: 'dev', app: 'shop', namespace: 'gone' };
+      const object = { kind: 'namespace', app: 'shop', namespace: 'gone' } as const;
+      const create = async (value: string): Promise<void> => {
+        await center.createNamespace('shop', { name: 'gone' });
+        await center.editDraft(name, { set: { value } });
+        await center.release({ env: 'dev', documents: [{ app: 'shop', namespace: 'gone' }] });
+      };
+      await create('before-the-purge');
+      await open('/dev/shop/gone?view=history');
+      const purged = page.getByText('before-the-purge');
+      await purged.first().waitFor();
+      await center.lifecycle.delete(object);
+      const alert = page.getByRole('alert').filter({ hasText: 'was deleted' });
+      await alert.getByRole('link', { name: 'Show deleted items' }).waitFor();
+      expect([await purged.count(), await alert.innerText()]).toEqual([
+        0,
+        expect.not.stringContaining('conclave'),
+      ]);
+      await center.lifecycle.purge(object);
+      await expect.poll(() => center.lifecycle.deleted()).toEqual([]);
+      await create('after-the-purge');
+      await text('after-the-purge').waitFor();
+      expect(await purged.count()).toBe(0);
+    });
+
+    it('shows no member as healthy while the status cannot be reloaded', async () => {
+      await open('/-/cluster');
+      await text('Leader').waitFor();
+      const json = { code: 'unavailable', message: 'the member cannot be reached' };
+      await intercept(page, '*/api/v1/cluster', () => ({ status: 503, json }));
+      await text('Status unknown').waitFor();
+      expect(await page.locator('.member .good').count()).toBe(0);
+    });
 
     const outOfService = 'member b is out of service (full): its disk is full; nothing was changed';
     it.each([
@@ -230,26 +322,40 @@ describe.skipIf(browserPath === undefined)('the console without authentication',
         return seen;
       }
 
-      it.each([
-        ['released', '/shop/billing/released', 'Roll back', 'Release 3'],
-        ['overview', '', 'Roll back', 'Rollback to release 1'],
-        [
-          'history',
-          '/shop/billing?view=history&release=1',
-          'Roll back to this release',
-          'Rollback to release 1',
-        ],
-      ])('is not undone or repeated by a second click on the %s page', async (env, path, name, reloaded) => {
-        const seen = await loseRollback(env, true);
-        await open(`/${env}${path}`);
-        const button = page.getByRole('button', { name });
+      it('leaves no second click on the overview', async () => {
+        await loseRollback('overview', true);
+        await open('/overview');
+        const button = page.getByRole('button', { name: 'Roll back' });
         await button.click();
         await page.getByRole('alert').getByText('The outcome of your last change is unknown').waitFor();
-        await page.locator('main').getByText(reloaded).first().waitFor();
+        await page.locator('main').getByText('Rollback to release 1').first().waitFor();
+        expect([await button.count(), await currentIn('overview')]).toEqual([0, '3']);
+      });
+
+      it('is not undone or repeated by a second click on the history page', async () => {
+        const env = 'history';
+        const seen = await loseRollback(env, true);
+        await open(`/${env}/shop/billing?view=history&release=1`);
+        const rollBack = async (): Promise<void> => {
+          await page.getByRole('button', { name: 'Roll back to this release' }).click();
+          await page.getByRole('dialog').locator('.primary').click();
+        };
+        await rollBack();
+        await page.getByRole('alert').getByText('The outcome of your last change is unknown').waitFor();
+        await page.locator('main').getByText('Rollback to release 1').first().waitFor();
         expect(seen).toEqual(['2']);
-        await button.click();
+        await rollBack();
         await page.getByText('is 3, not 2; nothing was changed').waitFor();
         expect([seen, await currentIn(env)]).toEqual([['2', '2'], '3']);
+      });
+
+      it("leaves no second click on the undone release's page", async () => {
+        await loseRollback('released', true);
+        await open('/released/shop/billing/released');
+        const button = page.getByRole('button', { name: 'Roll back' });
+        await button.click();
+        await page.getByText('Release 3 is current').waitFor();
+        expect(await button.count()).toBe(0);
       });
 
       it('is completed by a second click if it was not applied', async () => {

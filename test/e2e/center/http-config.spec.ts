@@ -2,12 +2,12 @@ import { spawn } from 'node:child_process';
 import { type ConclaveClient } from '@conclave/client';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { BehaviorFixture, password, rootAuth } from '../../behavior/behavior-fixture.js';
-import { readSection } from '../../docs/markdown.js';
+import { useSamples } from '../../docs/samples.js';
 import { hasProgram, MemberProcess } from '../../members/member-process.js';
 import { runCommand } from '../server/command.js';
 import { CenterProcess } from './center-process.js';
 
-const guide = readSection('docs/guides/run.md', 'Read over HTTP');
+const samples = await useSamples('run-http');
 const env = 'prod';
 const billing = { app: 'shop', namespace: 'billing' };
 const common = { app: 'platform', namespace: 'common' };
@@ -34,10 +34,8 @@ describe.each([
       fetch(`${fixture.url}/api/v1/envs/${inEnv}/apps/shop/config?${query}`, {
         headers: { authorization: `Bearer ${token}`, 'if-none-match': etag },
       });
-    const example = (language: string): string =>
-      new RegExp(`\`\`\`${language}\n([^]*?)\`\`\``)
-        .exec(guide)![1]
-        .replace('http://127.0.0.1:2379', fixture.url);
+    const example = (text: string): string =>
+      samples.take(text).code.replace('http://127.0.0.1:2379', fixture.url);
 
     /** Two later requests have completed when this resolves, so the poll is waiting. */
     async function startPoll(token: string): Promise<{ response: Promise<Response> }> {
@@ -78,9 +76,9 @@ describe.each([
 
     it("runs the guide's curl and Python examples", async () => {
       const environment = { CONCLAVE_TOKEN: (await newToken()).token };
-      const { stdout } = await runCommand('sh', ['-c', example('sh')], { environment });
+      const { stdout } = await runCommand('sh', ['-c', example('curl ')], { environment });
       expect(stdout.toString()).toBe(`rate: ${rate}\nown: "é"\n`);
-      const python = spawn('/usr/bin/python3', ['-c', example('python')], { env: environment });
+      const python = spawn('/usr/bin/python3', ['-c', example('urllib')], { env: environment });
       onTestFinished(() => void python.kill());
       let output = '';
       python.stdout.on('data', (chunk: Buffer) => (output += chunk.toString()));

@@ -110,6 +110,7 @@ describe.skipIf(browserPath === undefined)('the layout of the console', () => {
     await page.getByText('+ 3').waitFor();
     await expectOnFirstScreen(restore);
     await restore.click();
+    await page.getByRole('dialog').getByRole('button', { name: 'Roll back' }).click();
     await expect.poll(current).toContain('max: 3');
   });
 });

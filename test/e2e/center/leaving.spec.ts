@@ -2,11 +2,12 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { password, startFixture } from '../../behavior/behavior-fixture.js';
-import { codeBlocks, textOf } from '../../docs/markdown.js';
+import { useSamples } from '../../docs/samples.js';
 
+const samples = await useSamples('etcd-leaving');
 const billing = { env: 'prod', app: 'shop', namespace: 'billing' };
 
-it('the page on leaving exports the values, the secrets and the audit log', async () => {
+it('leaving Conclave exports the values, the secrets and the audit log', async () => {
   const fixture = await startFixture({ isOnDisk: true });
   const folder = fixture.folder({ '.env.example': 'DB_PASSWORD=\n' });
   const center = fixture.api;
@@ -15,10 +16,9 @@ it('the page on leaving exports the values, the secrets and the audit log', asyn
   await center.release({ env: 'prod', documents: [{ app: 'shop', namespace: 'billing' }] });
   await fixture.enableAuthentication();
 
-  const [commands] = await codeBlocks('docs/operations/leaving.md', 'Export your data');
   const connection = `CONCLAVE_ENDPOINTS=${fixture.url} CONCLAVE_USER=root CONCLAVE_PASSWORD=${password}`;
   const { code, stderr } = await fixture.script(
-    `set -e; cd ${folder}; export ${connection} XDG_CACHE_HOME=${folder}\n${textOf(commands)}`,
+    `set -e; cd ${folder}; export ${connection} XDG_CACHE_HOME=${folder}\n${samples.take('config export').code}`,
   );
   expect(code, stderr).toBe(0);
 

@@ -1,11 +1,14 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { CenterClient } from '@conclave/center-api';
+import { createClient } from '@conclave/client';
 import { type Browser, type BrowserContextOptions, type Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { adapted } from '../../docs/markdown.js';
+import { useSamples } from '../../docs/samples.js';
 import { TestProvider } from '../../identity/test-provider.js';
-import { freePorts, hasProgram, MemberProcess, repositoryRoot } from '../../members/member-process.js';
+import { freePorts, hasProgram, MemberProcess } from '../../members/member-process.js';
 import { NginxProcess } from '../../members/nginx-process.js';
 import { TestAuthority } from '../grpc-interop/certificates.js';
 import { browserPath, openBrowser, submitLogin } from './browser.js';
@@ -16,9 +19,14 @@ const root = { name: 'root', password: 'a-password-for-root' };
 const author = { kind: 'person', name: 'Ann' } as const;
 const billing = { env: 'dev', app: 'shop', namespace: 'billing' };
 
-const manual = readFileSync(join(repositoryRoot, 'docs/operations/proxies.md'), 'utf8');
-const samples = [...manual.matchAll(/```nginx\n([^`]*proxy_pass[^`]*)```/g)].map(([, text = '']) => text);
-const [withTls = '', bare = '', subPath = '', basicAuth = ''] = samples;
+const grpcSamples = await useSamples('proxies-grpc');
+const samples = await useSamples('proxies-console');
+const [withTls, bare, subPath, basicAuth] = [
+  'ssl_certificate',
+  'location / { proxy_pass',
+  'location /conclave/',
+  'auth_basic',
+].map((text) => samples.take(text).code);
 
 describe.skipIf(browserPath === undefined || !hasProgram('nginx'))('the console behind nginx', () => {
   let folder: string;
@@ -104,8 +112,19 @@ describe.skipIf(browserPath === undefined || !hasProgram('nginx'))('the console 
     return page;
   }
 
-  it('runs every sample of the manual', () => {
-    expect(samples).toHaveLength(4);
+  it('forwards the gRPC calls of an application', async () => {
+    const [port = 0] = await freePorts(1);
+    const members = Object.fromEntries([1, 2, 3].map((host) => [`10.0.0.${host}:2379`, member.address]));
+    const http = adapted(grpcSamples.take('grpc_pass').code, {
+      ...members,
+      'listen 2379': `listen 127.0.0.1:${port}`,
+    });
+    const nginx = await NginxProcess.startWith(port, http);
+    onTestFinished(() => nginx.stop());
+    const auth = { username: root.name, password: root.password };
+    await using client = createClient({ endpoints: [nginx.address], auth });
+    await client.kv.put('proxied', 'yes');
+    expect((await client.kv.get('proxied'))?.text).toBe('yes');
   });
 
   it('terminates TLS and forwards WebSocket', async () => {

@@ -5,10 +5,11 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { expect, it, onTestFinished } from 'vitest';
 import { password, startFixture } from '../../behavior/behavior-fixture.js';
-import { codeBlocks, textOf } from '../../docs/markdown.js';
+import { useSamples } from '../../docs/samples.js';
 import { conclaveProgram, freePorts } from '../../members/member-process.js';
 import { startReceiver } from './webhook-receiver.js';
 
+const samples = await useSamples('backup-namespace');
 const billing = { env: 'prod', app: 'shop', namespace: 'billing' };
 
 /** Saves a backup with authentication, two namespaces and an event that still waits for delivery. */
@@ -29,8 +30,10 @@ async function saveBackup(folder: string, webhookUrl: string): Promise<void> {
 
 async function runPage(folder: string, centerUrl: string): Promise<string> {
   const [client, peer] = await freePorts(2);
-  const blocks = await codeBlocks('docs/operations/backup.md', 'Recover one namespace');
-  const page = blocks.map(textOf).join('\n');
+  const page = samples
+    .takeAll()
+    .map(({ code }) => code)
+    .join('\n');
   const script = page.replace(':32380', `:${peer}`).replace(':32379', `:${client}`);
   symlinkSync(conclaveProgram, join(folder, 'conclave'));
   const env = {

@@ -62,10 +62,10 @@ describe.each(quickTargets)('rollout commands on %s', (kind) => {
     await center.editDraft(billing, { set: { 'retry.max': 5 } });
     expect(await run('release shop/billing --gray 100% --label zone=b')).toContain('rollout promote');
     await expect.poll(values, patience).toEqual([4, 4, 5]);
-    const canaries = (await run('instances'))
-      .split('\n')
-      .filter((line) => line.includes('canary of rollout'));
-    expect(canaries).toEqual([expect.stringMatching(/^pod-3 /)]);
+    const canaries = async (): Promise<string[]> =>
+      (await run('instances')).split('\n').filter((line) => line.includes('canary of rollout'));
+    // An instance reports a value after it has applied it.
+    await expect.poll(canaries, patience).toEqual([expect.stringMatching(/^pod-3 .* billing draft \(/)]);
     expect(await run('rollout status shop/billing --wait --timeout 1s', 1)).toContain('has not ended');
     expect(await run('rollout abort shop/billing')).toContain('requested by Ann');
     expect(await run('rollout status shop/billing --wait', 5)).toContain('in the draft again');

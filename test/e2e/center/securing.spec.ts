@@ -5,7 +5,7 @@ import { type ConclaveClient, type ConfigRef } from '@conclave/client';
 import { type Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { MemberProcess } from '../../members/member-process.js';
-import { browserPath, obstacles, submitLogin } from './browser.js';
+import { browserPath, obstacles, overflows, submitLogin } from './browser.js';
 import { CenterFixture } from './center-fixture.js';
 import { Retries } from './retries.js';
 import { usePage } from './use-page.js';
@@ -76,6 +76,7 @@ describe.skipIf(browserPath === undefined)('a store that is secured while progra
     expect(await obstacles(page)).toEqual([]);
     for (const app of apps) {
       await page.getByRole('row', { name: app }).getByRole('button', { name: 'Issue token' }).click();
+      await page.getByLabel('Key prefix').fill(`${app}/cache/`);
       await page.getByRole('button', { name: 'Create token' }).click();
       const line = await page.getByRole('dialog').locator('pre').first().innerText();
       expect(line).toMatch(new RegExp(`^CONCLAVE_TOKEN=${app}@${env}/\\w+:[\\w-]+$`));
@@ -83,6 +84,9 @@ describe.skipIf(browserPath === undefined)('a store that is secured while progra
       tokens.set(app, line.slice(line.indexOf('=') + 1));
       await page.getByRole('button', { name: 'Done' }).click();
     }
+    const created = await new CenterClient({ url: fixture.url }).appTokens();
+    for (const { app, rights } of created)
+      expect(rights, 'typed without "Add"').toContainEqual(expect.objectContaining({ key: `${app}/cache/` }));
   });
 
   it('asks for logins when all have one, and no instance loses its configuration', async () => {
@@ -97,6 +101,19 @@ describe.skipIf(browserPath === undefined)('a store that is secured while progra
     await text(
       'None of these clients was denied access. The Overview lists earlier rejected logins of app tokens.',
     ).waitFor();
+  });
+
+  it('shows the name in every row on a phone', async () => {
+    const desktop = page.viewportSize()!;
+    await page.setViewportSize({ width: 390, height: 844 });
+    await expect.poll(() => overflows(page)).toEqual([]);
+    await page.evaluate(
+      `for (const table of document.querySelectorAll('.stacked')) table.classList.remove('stacked')`,
+    );
+    expect(await overflows(page), 'with the layout for desktops').toContainEqual(
+      expect.stringMatching(/ px$/),
+    );
+    await page.setViewportSize(desktop);
   });
 
   it('takes a token away, and names who was refused', async () => {
@@ -131,6 +148,8 @@ describe.skipIf(browserPath === undefined)('the link for the first administrator
       await page.getByLabel('Password').fill(password);
       await page.keyboard.press('Enter');
     };
+    await page.goto(`${member.url}/console/`);
+    await page.getByText('To create the first administrator, open the link').waitFor();
     await page.goto(`${link}x`);
     await choose();
     await page.getByText(/this link does not belong to this member; open the one in the file/).waitFor();

@@ -31,7 +31,7 @@ const roles = async (): Promise<string[]> =>
 it('reports on all members through one endpoint', async () => {
   expect(await roles()).toEqual(['follower', 'leader']);
   expect(await cli.text('endpoint status -w table')).toMatch(
-    /^ENDPOINT +ID +ROLE .*\n127\S+ +[\da-f]+ .* 2\.0 GiB .*\n$/,
+    /^ENDPOINT +ID +ROLE .*\n127\S+ +[\da-f]+ .* 2 GiB .*\n$/,
   );
   expect(await cli.json('endpoint health --cluster')).toMatchObject([{ healthy: true }, { healthy: true }]);
   const [first, second] = await cli.json<{ hash: number }[]>('endpoint hashkv --cluster');

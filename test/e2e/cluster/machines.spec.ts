@@ -2,14 +2,16 @@ import { renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { createClient } from '@conclave/client';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
-import { shellLinesOf } from '../../docs/markdown.js';
+import { shellLines } from '../../docs/markdown.js';
+import { useSamples } from '../../docs/samples.js';
 import { MemberCluster } from '../../members/member-cluster.js';
 import { freePorts, MemberProcess } from '../../members/member-process.js';
 import { restoreMember } from '../../members/restore-member.js';
 import { Operator } from '../cli/operator.js';
 
-// One story, which follows the runbooks of the page. Only an unchanged leader can prove a loss, so elections are slow.
-const page = 'docs/operations/machines.md';
+const samples = await useSamples('maintenance-members');
+
+// One story, which follows the manual's runbooks. Only an unchanged leader can prove a loss, so elections are slow.
 const flags = ['--center=off', '--restore-grace=0s', '--election-timeout=3000'];
 const created: MemberProcess[] = [];
 let backup: string;
@@ -32,13 +34,13 @@ async function reconfigured(
   return changed;
 }
 
-/** Runs the lines of a section, with `member` in the place of b. A comment stands for its start or its stop. */
-async function follow(heading: string, member: MemberProcess, running?: MemberProcess): Promise<void> {
-  for (const line of shellLinesOf(page, heading)) {
+/** Runs the sample that has this text, with `member` in the place of b. A comment stands for its start or its stop. */
+async function follow(text: string, member: MemberProcess, running?: MemberProcess): Promise<void> {
+  for (const line of shellLines(samples.take(text).code)) {
     const command = line
       .replace(/^conclave | +#.*/g, '')
       .replace(/ b( |$)/, ` ${member.name}$1`)
-      .replace(/http:\S+/, member.peerUrl);
+      .replace(/https:\S+/, member.peerUrl);
     if (line.startsWith('# stop')) await running?.stop();
     else if (line.startsWith('# start')) await member.start();
     else if (line.startsWith('mv ')) renameSync(member.dataDirectory, `${member.dataDirectory}.old`);
@@ -86,7 +88,7 @@ it('stops a member on which the backup is restored a second time, until it is re
     expect(b.output).not.toContain('"stack"');
   }
   b = await reconfigured(b, b.peerPort);
-  await follow('Return one member to a disk snapshot', b);
+  await follow('member remove', b);
   await expectKeyOn(b);
 });
 
@@ -99,7 +101,7 @@ it('moves a member, and protects a running voter that the quorum needs', async (
     /exit 1: .*the quorum needs member/,
   );
   await operator.run(`member update ${b.name} --peer-urls=${b.peerUrl.replace('127.0.0.1', 'localhost')}`);
-  await follow('Move members to new addresses', moved, c);
+  await follow('member update', moved, c);
   c = moved;
   await expectKeyOn(c);
 });

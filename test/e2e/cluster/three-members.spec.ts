@@ -38,7 +38,7 @@ describe('three members', () => {
     }
   });
 
-  it('expose exactly the metrics of docs/reference/metrics.md, with their types', async () => {
+  it('expose exactly the metrics of docs/operations/monitoring.md, with their types', async () => {
     const documented = new Map(documentedMetrics().map((metric) => [metric.name, metric]));
     expect(documented.size, 'no metric is listed twice').toBe(documentedMetrics().length);
     expect(documented.size).toBeGreaterThan(60);

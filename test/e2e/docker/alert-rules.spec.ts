@@ -25,9 +25,11 @@ describe('the alert rules', () => {
     ).toEqual([]);
   });
 
-  it('for the config center each have a next step in the docs', () => {
+  it('each have a next step in the docs', () => {
     const page = readFileSync(join(rulesFolder, '../../docs/operations/monitoring.md'), 'utf8');
-    expect(centerAlertRules.filter(({ alert }) => !page.includes(`| \`${alert}\` |`))).toEqual([]);
+    expect(
+      [...alertRules, ...centerAlertRules].filter(({ alert }) => !page.includes(`| \`${alert}\` |`)),
+    ).toEqual([]);
   });
 
   // helm.spec.ts runs this check against real members.

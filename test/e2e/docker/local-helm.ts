@@ -45,10 +45,10 @@ export class LocalHelm extends LocalPlatform {
 
   constructor(
     containers: LocalContainers,
+    password: string,
     private values: Readonly<Record<string, unknown>>,
-    private readonly password: string,
   ) {
-    super(containers);
+    super(containers, password);
     this.chart = new RenderedChart(values, 'conclave');
   }
 

@@ -10,7 +10,11 @@ export abstract class LocalPlatform {
   private readonly running = new Map<string, RunningCommand>();
   protected abstract readonly rules: readonly Rule[];
 
-  constructor(readonly containers: LocalContainers) {}
+  /** @param password what the operator enters for root. */
+  constructor(
+    readonly containers: LocalContainers,
+    protected readonly password: string,
+  ) {}
 
   /** The member with this name, as it would be started now. */
   abstract container(name: string): Container;
@@ -51,7 +55,7 @@ export abstract class LocalPlatform {
   }
 
   protected cliVariables({ env }: Container): Readonly<Record<string, string>> {
-    return { ...env, CONCLAVE_ENDPOINTS: 'http://localhost:2379' };
+    return { ...env, CONCLAVE_ENDPOINTS: 'http://localhost:2379', CONCLAVE_PASSWORD: this.password };
   }
 
   /** @param restarts true if the member starts again after it exits, as a pod does. */

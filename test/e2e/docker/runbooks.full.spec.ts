@@ -3,7 +3,8 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type ClientOptions, createClient } from '@conclave/client';
 import { formatConnectionUrl } from '@conclave/config-model';
-import { shellLinesOf } from '../../docs/markdown.js';
+import { shellLines } from '../../docs/markdown.js';
+import { useSamples } from '../../docs/samples.js';
 import { hasProgram, repositoryRoot } from '../../members/member-process.js';
 import { keyPrefix, LockWriter, lockWriterSource } from '../../production/lock-writer.js';
 import { RunningCommand } from '../server/running-command.js';
@@ -12,7 +13,9 @@ import { LocalCompose } from './local-compose.js';
 import { LocalContainers } from './local-containers.js';
 import { LocalHelm } from './local-helm.js';
 
-const commandsOf = (heading: string): string[] => shellLinesOf('docs/operations/containers.md', heading);
+const samples = await useSamples('containers-runbooks');
+const password = 'a-long-root-password';
+const commandsWith = (text: string): string[] => shellLines(samples.take(text).code);
 
 async function prepare(containers: LocalContainers, hosts: readonly string[]): Promise<void> {
   containers.sandbox.installServer(containers.image);
@@ -23,7 +26,9 @@ function startApp({ sandbox }: LocalContainers, url: string): Promise<LockWriter
   const file = join(sandbox.writable('app'), 'lock-writer.mjs');
   writeFileSync(file, lockWriterSource);
   symlinkSync(join(repositoryRoot, 'node_modules'), join(sandbox.root, 'app/node_modules'));
-  return LockWriter.of(new RunningCommand(process.execPath, [file, '15s'], { CONCLAVE_URL: url }));
+  return LockWriter.of(
+    new RunningCommand(process.execPath, [file, '15s'], { CONCLAVE_URL: url, NODE_ENV: undefined }),
+  );
 }
 
 async function keysAt(options: ClientOptions): Promise<string[]> {
@@ -50,7 +55,7 @@ describe('the runbooks for Compose', { timeout: 600_000 }, () => {
   const keys = (name = 'conclave-3'): Promise<string[]> => keysAt({ endpoints: [endpointOf(name)] });
 
   beforeAll(async () => {
-    compose = new LocalCompose(new LocalContainers());
+    compose = new LocalCompose(new LocalContainers(), password);
     await prepare(compose.containers, members);
     await compose.run('docker compose up -d');
     app = await startApp(compose.containers, formatConnectionUrl({ endpoints: members.map(endpointOf) }));
@@ -61,7 +66,7 @@ describe('the runbooks for Compose', { timeout: 600_000 }, () => {
   });
 
   it('replace a volume, and lose neither a write nor the lock', async () => {
-    await compose.run(...commandsOf('Replace a volume with Compose'));
+    await compose.run(...commandsWith('member remove conclave-3'));
     expect(app.tokens).toHaveLength(1);
     await expectKept(app, keys, () => app.expectProgress());
   });
@@ -70,8 +75,8 @@ describe('the runbooks for Compose', { timeout: 600_000 }, () => {
     expectKept(app, keys, async () => {
       // After a linearizable read, the survivor has every acknowledged write.
       await keys('conclave-1');
-      await compose.run(...commandsOf('Quorum loss with Compose'));
-      const [, ...rejoin] = commandsOf('Replace a volume with Compose');
+      await compose.run(...commandsWith('CONCLAVE_RECOVER_MEMBER'));
+      const [, ...rejoin] = commandsWith('member remove conclave-3');
       await compose.run(...rejoin.map((line) => line.replaceAll('-3', '-2')), ...rejoin);
     }));
 
@@ -86,17 +91,16 @@ describe('the runbooks for Compose', { timeout: 600_000 }, () => {
       chmodSync(file, 0o644);
       await compose.stop(...members);
       containers.deleteVolume('backups');
-      const lines = commandsOf('Restore with Compose').map((line) =>
-        line.replace('conclave-….db', 'restore.db'),
+      const steps = samples.takeAll(({ code }) =>
+        /restore\.db|--entrypoint ls|^docker compose up -d$/.test(code),
       );
-      await compose.run(lines.pop()!, ...lines);
+      await compose.run(...steps.flatMap(({ code }) => shellLines(code)));
     }));
 });
 
 describe.skipIf(!hasProgram('helm'))('the runbooks for Helm, with TLS', { timeout: 600_000 }, () => {
   let helm: LocalHelm;
   let app: LockWriter;
-  const password = 'a-long-root-password';
   const ca = (): string => readFileSync(join(helm.containers.volume('peer'), 'ca.crt'), 'utf8');
   const endpointOf = (pod: string): string =>
     `https://${helm.containers.address(helm.container(pod).host, 2379)}`;
@@ -105,11 +109,11 @@ describe.skipIf(!hasProgram('helm'))('the runbooks for Helm, with TLS', { timeou
 
   beforeAll(async () => {
     const tls = { clientSecret: 'client', peerSecret: 'peer' };
-    helm = new LocalHelm(
-      new LocalContainers(),
-      { tls, requireAuth: false, extraArgs: ['--restore-grace=0s'] },
-      password,
-    );
+    helm = new LocalHelm(new LocalContainers(), password, {
+      tls,
+      requireAuth: false,
+      extraArgs: ['--restore-grace=0s'],
+    });
     await prepare(
       helm.containers,
       helm.pods.map((pod) => helm.container(pod).host),
@@ -129,7 +133,7 @@ describe.skipIf(!hasProgram('helm'))('the runbooks for Helm, with TLS', { timeou
   });
 
   it('replace a disk, and lose neither a write nor the lock', async () => {
-    await helm.run(...commandsOf("Replace a member's disk"));
+    await helm.run(...commandsWith('member remove conclave-2'));
     expect(app.tokens).toHaveLength(1);
     await expectKept(app, keys, () => app.expectProgress());
   });
@@ -137,8 +141,8 @@ describe.skipIf(!hasProgram('helm'))('the runbooks for Helm, with TLS', { timeou
   it('recover from quorum loss', () =>
     expectKept(app, keys, async () => {
       await keys('conclave-0');
-      await helm.run(...commandsOf('Quorum loss with Helm'));
-      const rejoin = commandsOf("Replace a member's disk").slice(-2);
+      await helm.run(...commandsWith('--recover-member'));
+      const rejoin = commandsWith('member remove conclave-2').slice(-2);
       await helm.run(...rejoin.map((line) => line.replaceAll('conclave-2', 'conclave-1')), ...rejoin);
     }));
 });

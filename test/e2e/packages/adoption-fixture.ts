@@ -1,5 +1,5 @@
 import { CenterClient, type Instance } from '@conclave/center-api';
-import { createClient } from '@conclave/client';
+import { type ClientOptions, createClient } from '@conclave/client';
 import { instancesPrefix } from '@conclave/config-model';
 import { execFileSync } from 'node:child_process';
 import { createHmac } from 'node:crypto';
@@ -64,6 +64,11 @@ export class AdoptionFixture {
     return adopted;
   }
 
+  /** The options of a client with full access. */
+  get administrator(): ClientOptions {
+    return { endpoints: [this.member.address], auth: { username: 'root', password: rootPassword } };
+  }
+
   get administratorVariables(): NodeJS.ProcessEnv {
     const { address, url } = this.member;
     return { CONCLAVE_ENDPOINTS: address, CONCLAVE_CENTER_URL: url, CONCLAVE_USER: `root:${rootPassword}` };
@@ -78,8 +83,7 @@ export class AdoptionFixture {
 
   /** The result lists the reports that the app has had at any revision since this call. */
   async recordReports(app: string): Promise<() => Promise<string[]>> {
-    const auth = { username: 'root', password: rootPassword };
-    const client = createClient({ endpoints: [this.member.address], auth });
+    const client = createClient(this.administrator);
     onTestFinished(() => client.close());
     const read = (revision?: bigint) =>
       client.kv.range(instancesPrefix('dev', app), { prefix: true, revision });

@@ -27,7 +27,7 @@ export const programs: Readonly<Record<string, string>> = {
     Module({
       imports: [
         ConfigModule.forRoot(),
-        ConclaveModule.forRoot({ isGlobal: true, liveVariables: process.env.LIVE?.split(',') }),
+        ConclaveModule.forRoot({ isGlobal: true }),
         ConclaveModule.forFeature([TokenConfig]),
       ],
       providers: [Provider],

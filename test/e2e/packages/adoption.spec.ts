@@ -257,29 +257,6 @@ describe.runIf(hasExample)('an application that has moved from .env', () => {
     expect((await worker({}).exits(1)).output).toContain('CONCLAVE_URL is not set');
   });
 
-  it('is one instance with ConclaveModule under conclave run --pass-credentials', async () => {
-    const app = await fixture.adopt('joined', { JWT_TTL_SECONDS: '900', BANNER: 'first' });
-    writeFileSync(app.path('.env.example'), 'JWT_SECRET=\nBANNER=\n');
-    const reports = await fixture.recordReports(app.name);
-    const line = 'run --pass-credentials --settle 100ms -- node mixed.js'.split(' ');
-    const running = app.start(['node', fixture.member.program, ...line], { LIVE: 'BANNER' });
-    await running.json();
-
-    await app.release({ JWT_TTL_SECONDS: '7200' });
-    await app.reports('rejected');
-    await app.release({ JWT_TTL_SECONDS: '60', BANNER: 'second' });
-    await app.reports('up-to-date');
-    running.write();
-    expect(await running.json(1)).toEqual({ service: firstSecret, variable: firstSecret, live: 'second' });
-
-    await app.set({ JWT_TTL_SECONDS: '7200' });
-    const documents = [{ app: app.name, namespace: 'env' }];
-    const preflight = async () =>
-      JSON.stringify(await fixture.center.release({ env: 'dev', documents, dryRun: true }));
-    await expect.poll(preflight).toContain('ttl: at most one hour');
-    expect((await reports()).filter((key) => !key.includes('/_'))).toHaveLength(1);
-  });
-
   it('explains that node -r cannot wait for the store', async () => {
     const app = new AdoptedApp(fixture, 'required');
     const failed = await app.start(['node', '-r', '@conclave/client/register', 'print.js']).exits(1);

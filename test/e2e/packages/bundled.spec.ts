@@ -17,7 +17,9 @@ import { createClient } from '@conclave/client';
 
 const [endpoint, namespace] = process.argv.slice(2);
 const config = { app: 'shop', env: 'dev', cache: false, report: false };
-const client = createClient({ endpoints: [endpoint], config });
+const client = createClient({ endpoints: [endpoint], config, scope: 'app' });
+// The cron parser is loaded on first use, and must be in the bundle too.
+void client.schedules.job(namespace, () => {}, { schedule: { expression: '0 0 1 1 *', timeZone: 'UTC' } }).stop();
 client.config.document$(namespace).subscribe((view) => {
   console.log(JSON.stringify([view.format, Object.fromEntries(view.values)]));
   if (view.format === 'text') void client.close();

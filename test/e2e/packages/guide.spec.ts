@@ -1,25 +1,16 @@
-import { spawn, spawnSync } from 'node:child_process';
-import { once } from 'node:events';
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { spawnSync } from 'node:child_process';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import ts from 'typescript';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { RedisServers } from '../../benchmark/latency/redis-servers.js';
-import { readPage } from '../../docs/markdown.js';
-import { hasProgram, MemberProcess, repositoryRoot } from '../../members/member-process.js';
+import { adapted } from '../../docs/markdown.js';
+import { type Sample, useSamples } from '../../docs/samples.js';
+import { hasProgram, MemberProcess } from '../../members/member-process.js';
 import { PackedPackages } from './packed-packages.js';
 import { sampleErrors } from './page-samples.js';
 
-const pages = ['docs/guides/sdk.md', 'docs/reference/sdk-behavior.md', 'docs/reference/locks.md'];
-
-/** The programs of the guide and its reference pages, with their chapters. */
-function programs(): [chapter: string, code: string][] {
-  const parts = pages.flatMap((page) => readFileSync(join(repositoryRoot, page), 'utf8').split(/^## /m));
-  return parts.flatMap((part): [string, string][] => {
-    const [chapter = ''] = part.split('\n');
-    return [...part.matchAll(/^```ts\n([^]*?)^```$/gm)].map(([, code = '']) => [chapter, code]);
-  });
-}
+const samples = await useSamples('sdk-programs');
 
 const options: ts.CompilerOptions = {
   module: ts.ModuleKind.NodeNext,
@@ -48,77 +39,38 @@ afterAll(async () => {
   packed.remove();
 });
 
-function compile(chapter: string, code: string): string {
-  const here = code.replace('127.0.0.1:2379', member.address);
-  const { outputText } = ts.transpileModule(here, { compilerOptions: options, fileName: 'program.mts' });
-  const file = join(folder, `${chapter.replaceAll(/\W+/g, '-')}.mjs`);
+function expectShownOutput({ location, code, output }: Sample): void {
+  const { outputText } = ts.transpileModule(code, { compilerOptions: options, fileName: 'program.mts' });
+  const file = join(folder, `${location.replaceAll(/\W+/g, '-')}.mjs`);
   writeFileSync(file, outputText);
-  return file;
+  const env = {
+    CONCLAVE_URL: `conclave://${member.address}?app=shop&env=dev&scope=app`,
+    XDG_CACHE_HOME: folder,
+  };
+  const result = spawnSync(process.execPath, [file], { cwd: folder, env, encoding: 'utf8', timeout: 30_000 });
+  expect(result).toMatchObject({ status: 0, stdout: `${output}\n`, stderr: '' });
 }
 
-describe('the guide', () => {
-  it('has a program in every chapter that is about doing something', () => {
-    expect(programs().map(([chapter]) => chapter)).toEqual([
-      'Follow a release',
-      'Connect',
-      'Watch',
-      'Locks',
-      'Services and topics',
-      'Watches',
-      'Schedule claims',
-      'Guarded writes without SQL',
-    ]);
-  });
+describe('the programs of the SDK guide', () => {
+  it.each(samples.takeAll(({ code }) => !code.includes('bullmq')))(
+    'prints what $location shows',
+    expectShownOutput,
+  );
 
-  const [worker, ...others] = programs();
-
-  it('has a worker that runs until SIGTERM, and then closes its client', async () => {
-    const env = { ...process.env, XDG_CACHE_HOME: folder };
-    const child = spawn(process.execPath, [compile(...worker)], { cwd: folder, env });
-    onTestFinished(() => void child.kill('SIGKILL'));
-    const exit = once(child, 'exit');
-    expect(String(await once(child.stdout, 'data'))).toBe('retry.max is 3\n');
-    child.kill('SIGTERM');
-    expect(await exit).toEqual([0, null]);
-  });
-
-  it.each(others)('has a program that runs to its end: %s', (chapter, code) => {
-    const file = compile(chapter, code);
-    const { status, stdout, stderr } = spawnSync(process.execPath, [file], {
-      cwd: folder,
-      encoding: 'utf8',
-      timeout: 30_000,
-    });
-    expect({ status, stderr }, stdout).toEqual({ status: 0, stderr: '' });
-    expect(stdout).not.toBe('');
-  });
-});
-
-describe.runIf(hasProgram('redis-server'))('the RxJS guide (install redis-server)', () => {
-  const redis = new RedisServers();
-  beforeAll(() => redis.start(false, 1));
-  afterAll(() => redis.remove());
-  const chapters = readPage('docs/guides/rxjs.md').split(/^## /m).slice(1);
-
-  it.each(chapters.map((text) => [text.split('\n')[0], text]))(
-    'prints what it shows: %s',
-    (chapter, text) => {
-      const [, code, output] = /^```ts\n([^]*?)^```\n\n```text\n([^]*?)^```$/m.exec(text)!;
-      const file = compile(chapter, code.replace('127.0.0.1:6379', redis.firstAddress));
-      const env = { ...process.env, XDG_CACHE_HOME: folder };
-      const result = spawnSync(process.execPath, [file], {
-        cwd: folder,
-        env,
-        encoding: 'utf8',
-        timeout: 30_000,
-      });
-      expect(result).toMatchObject({ status: 0, stdout: output, stderr: '' });
+  it.runIf(hasProgram('redis-server'))(
+    'locks an account in a BullMQ worker (install redis-server)',
+    async () => {
+      const redis = new RedisServers();
+      onTestFinished(() => redis.remove());
+      await redis.start(false, 1);
+      const sample = samples.take('bullmq');
+      expectShownOutput({ ...sample, code: adapted(sample.code, { '127.0.0.1:6379': redis.firstAddress }) });
     },
   );
 });
 
 describe('the samples of all pages', () => {
   it('type-check in a project as `nest new` of Nest 12 makes it', () => {
-    expect(sampleErrors(packed.project, 12, undefined, ['docs/guides/rxjs.md'])).toBe('');
+    expect(sampleErrors(packed.project, 12, undefined, ['docs/guides/sdk.md'])).toBe('');
   });
 });

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import ts from 'typescript';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { CenterClient } from '@conclave/center-api';
-import { codeWith } from '../../docs/markdown.js';
+import { useSamples } from '../../docs/samples.js';
 import { sdkInstallation } from '../../docs/sdk-installation.js';
 import { repositoryRoot } from '../../members/member-process.js';
 import { browserPath, openBrowser, openPage } from '../center/browser.js';
@@ -13,6 +13,7 @@ import { type Container, LocalContainers, readyLine } from '../docker/local-cont
 import { PackedPackages } from './packed-packages.js';
 import { copyPackages, unpack } from './sandbox.js';
 
+const samples = await useSamples('git-installation');
 const isFull = process.env['CONCLAVE_FULL'] === '1';
 const host = 'member';
 const mounts = { '/var/lib/conclave': 'data' };
@@ -163,7 +164,7 @@ describe.skipIf(browserPath === undefined)(
         const repository = containers.sandbox.writable('repository');
         const commit = 'git -c user.name=test -c user.email=test@example.com commit -qm test';
         await shell(`git init -q && git add -A && ${commit}`, repository);
-        const install = await codeWith('docs/getting-started/installation.md', 'git+file:');
+        const install = samples.take('git+file:').code;
         await expectWorkingDependency(install.replace('/path/to/conclave', repository));
       });
 

@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { session } from './adoption-fixture.js';
 import { hasServers, patiently, ReferenceApp } from './reference-app.js';
 import { installWithNewestPeers } from './reference-installation.js';
-import { pages } from './tutorial-pages.js';
+import { adoptPage, deployPage, releasePage } from './tutorial-pages.js';
 import { TutorialReader } from './tutorial-reader.js';
 
 const schema = { CONCLAVE_SCHEMA: 'dist/config/env.schema.js,dist/**/*.config.js' };
@@ -26,7 +26,8 @@ describe.runIf(hasServers)(
         own.writeEnvFile(own.variables);
         await own.shell('npm run build && npm run migrate && npm run seed').exits(0);
         const reader = await TutorialReader.of(own);
-        for (const page of pages) await reader.follow(page);
+        // Unlike tutorial.spec.ts, this deploys without a rotation of the password.
+        for (const page of [adoptPage, releasePage, deployPage]) await reader.follow(page);
       }, 1_200_000);
 
     it("serves with the tutorial's edits, and follows a live variable until its key is removed", async () => {

@@ -5,12 +5,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { codeWith } from '../../docs/markdown.js';
-import { sdkInstallation } from '../../docs/sdk-installation.js';
+import { useSamples } from '../../docs/samples.js';
 import { MemberProcess, repositoryRoot } from '../../members/member-process.js';
 import { releaseEnvironment } from '../../members/released-program.js';
 import { npmInstall } from './new-applications.js';
 import { packsFolder } from './packed-packages.js';
+import { takeCopies } from './sample-copies.js';
+
+const samples = await useSamples('installation');
 
 const worker = `
   import { createClient } from '@conclave/client';
@@ -64,7 +66,7 @@ describe('npm 12', () => {
     await shell(`cp '${packsFolder(root)}'/conclave-server-*.tgz "$PACKAGES"`, root);
 
     const server = newProject('server');
-    await shell(await codeWith('docs/getting-started/installation.md', 'conclave-server-'), server);
+    await shell(samples.take('conclave-server-').code, server);
     const member = await MemberProcess.create('conclave');
     onTestFinished(() => member.remove());
     member.program = join(server, 'node_modules/.bin/conclave');
@@ -73,7 +75,7 @@ describe('npm 12', () => {
     await shell(`npx conclave config release shop/billing --center=${member.url}`, server);
 
     const service = newProject('service');
-    await shell(await sdkInstallation(member.url), service);
+    await shell(takeCopies(samples, 'curl').code.replace('http://127.0.0.1:2379', member.url), service);
     await member.stop();
     // With a URL in the lock file, `npm ci` could still pass here by using npm's cache.
     expect(readFileSync(join(service, 'package-lock.json'), 'utf8')).not.toContain(member.address);

@@ -28,6 +28,18 @@ describe.each(formats)('the plain entry point, in %s', (_, type, load) => {
     process.stdout.write(`@conclave/client as ${type}: loaded in ${ms.toFixed(0)} ms, rxjs included\n`);
   });
 
+  it("has the application's Observable class", () => {
+    const code = `
+      ${load}
+      const conclave = client.createClient({ endpoints: ['127.0.0.1:1'], onWarning: () => undefined });
+      import('rxjs').then(({ Observable }) => {
+        console.log(conclave.connection$ instanceof Observable);
+        return conclave.close();
+      });
+    `;
+    expect(packed.run(type, code)).toBe(true);
+  });
+
   it('says what is missing where Nest is used without Nest', () => {
     const code = load.replaceAll('@conclave/client', '@conclave/client/nest');
     const project = packed.projectWith(`plain-${type}`, 'rxjs', 'tslib');

@@ -7,27 +7,17 @@ export type NestVersion = 10 | 11 | 12;
 
 const nestPages = [
   'README.md',
-  'docs/getting-started/nest-quickstart.md',
+  'docs/getting-started/quickstart.md',
   'docs/guides/nest.md',
-  'docs/guides/nest-locks.md',
+  'docs/guides/locks.md',
+  'docs/guides/elections.md',
   'docs/guides/jobs.md',
   'docs/guides/fencing.md',
-  'docs/guides/config-center.md',
-  'docs/reference/types.md',
+  'docs/guides/releases.md',
 ];
 
 /** The programs of these pages are ES modules. */
-const modulePages = [
-  'docs/guides/sdk.md',
-  'docs/reference/sdk-behavior.md',
-  'docs/guides/locks.md',
-  'docs/guides/elections.md',
-  'docs/reference/locks.md',
-  'docs/reference/namespaces.md',
-];
-
-/** Pages with further files of the same program. */
-const continuations = new Map([['docs/guides/fencing.md', 'docs/reference/sql-fencing.md']]);
+const modulePages = ['docs/guides/namespaces.md'];
 
 const nodeNext = {
   module: 'nodenext',
@@ -67,8 +57,8 @@ const always = {
 function writeSamples(folder: string, page: string): void {
   const own = join(folder, page.replaceAll(/\W/g, '-'));
   mkdirSync(own, { recursive: true });
-  const text = [page, continuations.get(page) ?? []].flat().map(readPage).join('');
-  const samples = [...text.matchAll(/^```ts\n([^]*?)^```$/gm)];
+  const text = readPage(page);
+  const samples = [...text.matchAll(/^```ts(?: .*)?\n([^]*?)^```$/gm)];
   if (samples.length === 0) throw new Error(`${page} has no samples`);
   for (const [index, [, code]] of samples.entries()) {
     const [, name = `sample-${index + 1}.ts`] = /^\/\/ (\S+\.ts)\n/.exec(code) ?? [];

@@ -1,14 +1,16 @@
 // @slow
 import { readFileSync, writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { useSamples } from '../../docs/samples.js';
 import { freePorts } from '../../members/member-process.js';
 import { hasMariaDb } from '../sdk/mariadb-server.js';
 import { firstSecret, secondSecret, session } from './adoption-fixture.js';
 import { configureJob, PurgeJob } from './job-story.js';
 import { hasServers, patiently, ReferenceApp, sample } from './reference-app.js';
 import { addResources, Logins, traffic } from './rotation-story.js';
-import { stepWith } from './tutorial-pages.js';
+import { deployPage, stepWith } from './tutorial-pages.js';
 
+const samples = await useSamples('resources-redis');
 const schema = { CONCLAVE_SCHEMA: 'dist/config/env.schema.js,dist/**/*.config.js' };
 const serving = { secret: firstSecret, status: 200 };
 const rotations = process.env['CONCLAVE_FULL'] === '1' ? 10 : 2;
@@ -66,7 +68,7 @@ describe.runIf(hasServers && hasMariaDb)(
     }, 400_000);
 
     it('fails the deploy check of a build that needs a new key, until the key is released', async () => {
-      const { code } = await stepWith('deploy', 'npx conclave-check');
+      const { code } = await stepWith(deployPage, 'npx conclave-check');
       writeFileSync(app.path('.conclave-url'), app.url);
       const check = () => app.shell(code.split('\n').at(-1)!);
       const queue = readFileSync(app.path('dist/config/cache.config.js'), 'utf8').replaceAll(
@@ -152,7 +154,7 @@ describe.runIf(hasServers && hasMariaDb)(
 
     it('rotates three logins repeatedly under load, and stops a wrong password, without a failed request', async () => {
       const logins = await Logins.start(app);
-      await Promise.all([addResources(app), logins.add('user0')]);
+      await Promise.all([addResources(app, samples), logins.add('user0')]);
       await app.release({});
       await app.forgetInstances(pods);
       const urls = await Promise.all([1, 2, 3].map(() => app.preloaded('dist/main.js', { PORT: '0' }).url()));
@@ -196,6 +198,6 @@ describe.runIf(hasServers && hasMariaDb)(
 );
 
 async function pm2Settings() {
-  const lines = (await sample('reference/preload.md', 'node_args')).split('\n');
+  const lines = (await sample('guides/variables.md', 'node_args')).split('\n');
   return lines.filter((line) => /^ +(node_args|env):/.test(line)).join('\n');
 }

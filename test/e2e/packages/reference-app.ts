@@ -14,7 +14,15 @@ import { type Command } from './command.js';
 import { nativeCompiler } from './compilers.js';
 import { type PackedPackages } from './packed-packages.js';
 import { installReferenceApp } from './reference-installation.js';
-import { replacementsOf, type Step, stepsOf, stepWith } from './tutorial-pages.js';
+import {
+  adoptPage,
+  releasePage,
+  replacementsOf,
+  rotationPage,
+  type Step,
+  stepsOf,
+  stepWith,
+} from './tutorial-pages.js';
 
 export const databasePassword = 'kq7-Zu2-vx9-Lp4';
 export const hasServers = postgresPrograms !== undefined && hasProgram('redis-server');
@@ -66,17 +74,19 @@ export class ReferenceApp extends AdoptedApp {
   /** Runs the tutorial's import on the member with authentication, and takes the URL. */
   async importEnvFile(): Promise<void> {
     this.writeEnvFile(this.variables);
-    const steps = ['config import', 'config release', 'tokens create'].map((text) => stepWith('adopt', text));
+    const steps = ['config import', 'config release', 'tokens create'].map((text) =>
+      stepWith(adoptPage, text),
+    );
     const script = (await Promise.all(steps)).map(({ code }) => code).join('\n');
     await this.administer(['bash', '-ec', this.withoutNpx(script)]).exits(0);
     this.url = readFileSync(this.path('.conclave-url'), 'utf8').trim();
     rmSync(this.path('.env'));
   }
 
-  /** A short cut through the tutorial: the import, and a build with all its edits. */
+  /** A short cut through the tutorial: the import, and a build with all its edits and those of the rotation. */
   async adopt(): Promise<void> {
     await this.importEnvFile();
-    for (const page of ['adopt', 'live-values', 'bad-release', 'locks-and-jobs', 'rotate-password'])
+    for (const page of [adoptPage, releasePage, rotationPage])
       for (const step of await stepsOf(page)) if (/^src\/|\.sh$/.test(step.label ?? '')) this.apply(step);
     await this.build();
   }
@@ -97,8 +107,8 @@ export class ReferenceApp extends AdoptedApp {
   }
 
   async migrateUnderLock(): Promise<Command> {
-    const { code } = await stepWith('locks-and-jobs', 'npm run migrate');
-    return this.shell(code.replace('sh with-conclave.sh ', ''), { NODE_OPTIONS: preload.join(' ') }).exits(0);
+    const { code } = await stepWith(releasePage, 'migration:show');
+    return this.shell(code, { NODE_OPTIONS: preload.join(' ') }).exits(0);
   }
 
   /** A busy machine must not look like an outage. */

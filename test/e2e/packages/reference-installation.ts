@@ -10,14 +10,14 @@ import { releaseEnvironment } from '../../members/released-program.js';
 import { npmInstall } from './new-applications.js';
 import { type PackedPackages } from './packed-packages.js';
 import { manifestIn, printPeers, withNewestPeers } from './peer-versions.js';
-import { stepWith } from './tutorial-pages.js';
+import { adoptPage, stepWith } from './tutorial-pages.js';
 
 /** The rotation story adds a MariaDB data source. */
 const mysql = createRequire(import.meta.url)('mysql2/package.json') as { version: string };
 
 /** Copies `examples/adopted-app`. The first spec of a run installs its packages as the tutorial does. */
 export async function installReferenceApp(packed: PackedPackages, folder: string): Promise<void> {
-  const { code } = await stepWith('adopt', 'npm install');
+  const { code } = await stepWith(adoptPage, 'npm install');
   const flags = '--prefer-offline --no-audit --no-fund --loglevel=error';
   const script = code.replace('npm install', `$& ${flags} mysql2@${mysql.version}`);
   const env = { ...process.env, ...releaseEnvironment, PACKAGES: packed.out };

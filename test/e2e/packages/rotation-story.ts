@@ -1,8 +1,9 @@
 import { writeFileSync } from 'node:fs';
 import { Redis } from 'ioredis';
 import { expect, onTestFinished } from 'vitest';
+import { type Samples } from '../../docs/samples.js';
 import { type LoginServer, mariaDbLogins } from '../sdk/login-servers.js';
-import { type ReferenceApp, sample } from './reference-app.js';
+import { type ReferenceApp } from './reference-app.js';
 
 /** Each request is a transaction on both databases, with a Redis command inside. */
 const transfers = `
@@ -67,16 +68,14 @@ export class CacheService {
 }
 `;
 
-const guide = (text: string): Promise<string> => sample('guides/resources.md', text);
-
 /** Follows the guide for Redis, and adds a MariaDB data source whose resource has no preflight. */
-export async function addResources(app: ReferenceApp): Promise<void> {
+export async function addResources(app: ReferenceApp, samples: Samples): Promise<void> {
   const imports = [
     "import { ConfigClass, ConfigKey, Secret } from '@conclave/client/nest';",
     "import { once } from 'node:events';",
     "import { Redis } from 'ioredis';",
   ];
-  const declarations = [...imports, await guide('forResource'), ledger].join('\n');
+  const declarations = [...imports, samples.take('forResource').code, ledger].join('\n');
   app.edit(
     'src/app.module.ts',
     ['TypeOrmModule.forFeature(', 'ledger, cacheModule, TypeOrmModule.forFeature('],
@@ -88,7 +87,7 @@ export async function addResources(app: ReferenceApp): Promise<void> {
   writeFileSync(app.path('src/transfers.controller.ts'), transfers);
   writeFileSync(
     app.path('src/cache/cache.service.ts'),
-    cacheService.replace('USE', await guide('this.cache.use')),
+    cacheService.replace('USE', samples.take('this.cache.use').code),
   );
   await app.build();
 }

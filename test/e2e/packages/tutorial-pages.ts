@@ -1,7 +1,10 @@
 import { parseMarkdown, readPage, textOf } from '../../docs/markdown.js';
 
-/** In the order in which a reader follows them. */
-export const pages = ['adopt', 'live-values', 'bad-release', 'locks-and-jobs', 'rotate-password', 'deploy'];
+export const adoptPage = 'docs/tutorial/adopt.md';
+export const releasePage = 'docs/tutorial/release.md';
+export const deployPage = 'docs/tutorial/deploy.md';
+/** Its first example continues with the application of the tutorial. */
+export const rotationPage = 'docs/guides/resources.md';
 
 /** A code block of the tutorial, with the text that tells the reader what to do with it. */
 export interface Step {
@@ -16,8 +19,9 @@ export interface Step {
   readonly output: string | undefined;
 }
 
+/** The blocks of a page that are marked `test=tutorial`. */
 export async function stepsOf(page: string): Promise<readonly Step[]> {
-  const [root] = await parseMarkdown(readPage(`docs/tutorial/${page}.md`));
+  const [root] = await parseMarkdown(readPage(page));
   const nodes = root!.children!;
   return nodes.flatMap((node, index) => {
     if (node.type !== 'code') return [];
@@ -26,6 +30,7 @@ export async function stepsOf(page: string): Promise<readonly Step[]> {
       if (before.lang !== 'sh') throw new Error(`${page} shows output without a command: ${node.value}`);
       return [];
     }
+    if (node.meta !== 'test=tutorial') return [];
     const [, label, code] = /^(?:(?:#|\/\/) (.*)\n)?([^]*)$/.exec(textOf(node))!;
     const introduction = before.type === 'paragraph' ? textOf(before).replaceAll('\n', ' ') : '';
     const output = after?.lang === 'text' ? after.value : undefined;
@@ -56,7 +61,7 @@ export function replacementsOf(diff: string): (readonly [from: string, to: strin
 const masks: readonly (readonly [RegExp, string])[] = [
   [/\d{4}-\d\d-\d\d[T ]\d\d:\d\d(:\d\d(\.\d+)?)?Z?/g, 'TIME'],
   [/\b\d+(\.\d+)? ?m?s\b/g, 'DURATION'],
-  [/\b[1-9]\d*(?= (of \d+ failed|failed|requests|before))/g, 'COUNT'],
+  [/\b[1-9]\d*(?= (of \d+ failed|failed|requests))|(?<=of )[1-9]\d*(?= before)/g, 'COUNT'],
   [/\bbuild [\da-f]{12}\b/g, 'BUILD'],
   [/\b[\w.-]+-\d{2,7}\b/g, 'INSTANCE'],
   // The pages show a terminal, and the test reads a pipe.

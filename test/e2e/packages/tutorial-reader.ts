@@ -2,15 +2,18 @@ import { CenterClient } from '@conclave/center-api';
 import { expect, vi } from 'vitest';
 import { freePorts } from '../../members/member-process.js';
 import { type Command } from './command.js';
-import { patiently, type ReferenceApp } from './reference-app.js';
-import { isShownAs, type Step, stepsOf } from './tutorial-pages.js';
+import { databasePassword, patiently, type ReferenceApp } from './reference-app.js';
+import { isShownAs, releasePage, type Step, stepsOf, stepWith } from './tutorial-pages.js';
 
 const clusterPorts = [1, 2, 3].flatMap((member) => [2379, 2380, 2381].map((port) => `${member}${port}`));
 const pagePorts = ['2379', '2380', '3001', '3002', ...clusterPorts];
 const instanceTerminals = ['Terminal 3', 'Terminal 4'];
 
-/** `ReferenceApp.install` has packed and installed, and runbooks.faults.full.spec.ts has the machines. */
-const runsElsewhere = /^(npm run pack|npm install)\b|\ba\.example\b/m;
+/** `ReferenceApp.install` has run this block. */
+const installation = /^npm install\b/m;
+
+/** The rotation has no traffic, so a bake of a minute would show nothing more. */
+const shortBake = '--bake 5s';
 
 /** A reader is slower than the instances, so the test repeats these commands until they have caught up. */
 const repeatable = /^(shop |npx conclave config (instances|check) )/m;
@@ -19,7 +22,8 @@ const repeatable = /^(shop |npx conclave config (instances|check) )/m;
 export class TutorialReader {
   private readonly center: CenterClient;
   private readonly terminals = new Map<string, { step: Step; command: Command }>();
-  private hasCluster = false;
+  private isServerStopped = false;
+  private password = databasePassword;
 
   private constructor(
     private readonly app: ReferenceApp,
@@ -38,15 +42,26 @@ export class TutorialReader {
   async follow(page: string): Promise<void> {
     for (const step of await stepsOf(page)) {
       const { lang, label, code, introduction } = step;
-      if (runsElsewhere.test(code)) continue;
+      if (installation.test(code)) continue;
       const [, stopped] = /Ctrl\+C in terminal (\d)/.exec(introduction) ?? [];
       if (stopped !== undefined) await this.interrupt(`Terminal ${stopped}`);
-      if (lang === 'sql') this.app.postgresLogins.execute(code);
+      this.isServerStopped = introduction.includes('Stop the whole cluster');
+      if (lang === 'sql') this.execute(code);
       else if (label === undefined) await this.run(step);
       else if (label.startsWith('Terminal ')) await this.start(step);
       else this.app.apply(step);
       if (introduction.includes('restart both instances')) await this.restartInstances();
     }
+  }
+
+  /** Sends a request that no cache can serve. */
+  async expectWorkingDatabase(): Promise<void> {
+    await this.run(await stepWith(releasePage, "shop '/notes/search"));
+  }
+
+  private execute(sql: string): void {
+    this.app.postgresLogins.execute(sql);
+    this.password = /CREATE USER .* PASSWORD '(.*?)'/.exec(sql)?.[1] ?? this.password;
   }
 
   /** Runs a block in the first terminal, which keeps its variables and functions. */
@@ -66,7 +81,6 @@ export class TutorialReader {
   private async start(step: Step): Promise<void> {
     const name = step.label!;
     await this.interrupt(name);
-    this.hasCluster ||= step.code.includes('conclave-cluster');
     const command = this.app.shell(this.localized(step.code), this.variables());
     this.terminals.set(name, { step, command });
     if (instanceTerminals.includes(name)) await command.url();
@@ -90,14 +104,19 @@ export class TutorialReader {
 
   private async restartInstances(): Promise<void> {
     await Promise.all(instanceTerminals.map((name) => this.start(this.terminals.get(name)!.step)));
-    if (this.hasCluster) return;
     const states = async (): Promise<unknown[]> =>
       (await this.center.instances('dev', this.app.name)).map(({ phase, state }) => phase ?? state);
     await expect.poll(states, patiently).toEqual(['up-to-date', 'up-to-date']);
   }
 
   private variables(): NodeJS.ProcessEnv {
-    return { CONCLAVE_URL: undefined, CONCLAVE_CENTER_URL: this.urlOf('2379'), CONCLAVE_AUTHOR: 'ana' };
+    return {
+      CONCLAVE_URL: undefined,
+      CONCLAVE_CENTER_URL: this.urlOf('2379'),
+      CONCLAVE_AUTHOR: 'ana',
+      // A start during an outage waits for the whole timeout, so it gets the default instead of the tests' long one.
+      ...(this.isServerStopped && { CONCLAVE_START_TIMEOUT: undefined }),
+    };
   }
 
   private urlOf(port: string): string {
@@ -109,6 +128,8 @@ export class TutorialReader {
     return this.app
       .withoutNpx(code)
       .replaceAll(/\b\d{4,5}\b/g, (port) => this.ports.get(port) ?? port)
+      .replace('your-database-password', this.password)
+      .replace('release shop/env --wait', `$& ${shortBake}`)
       .replace(/conclave server$/, `$& ${urls}`);
   }
 

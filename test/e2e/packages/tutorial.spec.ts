@@ -1,11 +1,13 @@
 // @slow
 import { cpSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { useSamples } from '../../docs/samples.js';
 import { firstSecret, preload, secondSecret, session } from './adoption-fixture.js';
 import { databasePassword, hasServers, ReferenceApp } from './reference-app.js';
-import { isShownAs, pages } from './tutorial-pages.js';
+import { adoptPage, deployPage, isShownAs, releasePage, rotationPage } from './tutorial-pages.js';
 import { TutorialReader } from './tutorial-reader.js';
 
+const samples = await useSamples('tutorial');
 const nodeOptions = { NODE_OPTIONS: preload.join(' ') };
 
 it.each([
@@ -28,6 +30,14 @@ it.each([
   expect(isShownAs('52 of 53 failed with the release, 0 of 9 before', shown)).toBe(matches);
 });
 
+it.each([
+  [true, 'the command exited with 1 within 5000 ms of receiving it'],
+  [true, 'the command exited with 1 before it was up'],
+  [false, 'the command exited with 2 before it was up'],
+])('compares an exit code, however long the command has run: %s for %j', (matches, real) => {
+  expect(isShownAs(real, 'the command exited with 1 …')).toBe(matches);
+});
+
 // Each step needs those before it. The tutorial starts its own servers, and the others use a member with authentication.
 describe.runIf(hasServers)('the application of the tutorial (install postgresql and redis-server)', () => {
   let app: ReferenceApp;
@@ -43,7 +53,9 @@ describe.runIf(hasServers)('the application of the tutorial (install postgresql 
 
   it('migrates from three instances at once, seeds with ts-node, and lists none of them', async () => {
     const runs = await Promise.all([1, 2, 3].map(() => app.migrateUnderLock()));
-    expect(runs.filter(({ stdout }) => stdout.includes('No migrations are pending'))).toHaveLength(2);
+    expect(
+      runs.filter(({ stdout }) => /No migrations are pending|The database is up to date/.test(stdout)),
+    ).toHaveLength(2);
     expect(await app.column('SELECT name FROM migrations')).toHaveLength(2);
 
     await app.shell('npm run seed', nodeOptions).exits(0);
@@ -54,10 +66,16 @@ describe.runIf(hasServers)('the application of the tutorial (install postgresql 
 
   it('follows the tutorial, and gets the output that it shows', async () => {
     cpSync(app.path('test/app.e2e-spec.ts'), app.path('test/unchanged.e2e-spec.ts'));
-    // The tutorial revokes this password, and the later steps need it.
+    // The rotation revokes this password, and the later steps need it.
     onTestFinished(() => void app.postgresLogins.execute(`ALTER USER shop PASSWORD '${databasePassword}'`));
     const reader = await TutorialReader.of(app);
-    for (const page of pages) await reader.follow(page);
+    const follow = async (page: string): Promise<void> => {
+      samples.takeAll((sample) => sample.page === page);
+      await reader.follow(page);
+    };
+    for (const page of [adoptPage, releasePage, rotationPage]) await follow(page);
+    await reader.expectWorkingDatabase();
+    await follow(deployPage);
   }, 900_000);
 
   it('runs its Jest tests in a shell with the real URL, and fires its job through the fake', async () => {

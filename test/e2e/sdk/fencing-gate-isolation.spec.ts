@@ -196,7 +196,7 @@ function gateOn(kind: SqlPoolKind): void {
       expect(Math.abs(await balanceOf('a'))).toBe(1);
     });
 
-    it('shows a gate that joins after a read what docs/reference/sql-fencing.md says', async () => {
+    it('shows a gate that joins after a read what docs/guides/fencing.md says', async () => {
       const reading = gate.run('a', fence(7), async (outer) => {
         await outer.query('SELECT balance FROM account WHERE name = ?', ['a']);
         await gate.run('b', fence(7), (tx) => add(tx, 'b'));

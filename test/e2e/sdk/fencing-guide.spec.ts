@@ -1,30 +1,44 @@
-import { FastifyAdapter, type NestFastifyApplication } from '@nestjs/platform-fastify';
+import { FencedOffError, type FencingGate, fencingTableSql, typeOrmFencingGate } from '@conclave/client';
+import { ConclaveModule } from '@conclave/client/nest';
 import { Test } from '@nestjs/testing';
-import { type Fence } from '@conclave/client';
-import { type DataSource } from 'typeorm';
+import { type Pool } from 'mysql2/promise';
+import { DataSource } from 'typeorm';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { useSamples } from '../../docs/samples.js';
 import { Fixture } from '../../members/member-fixture.js';
 import { hasMariaDb, MariaDbServer } from './mariadb-server.js';
 import { PageFiles } from './page-files.js';
 import { PageProgram } from './page-program.js';
 import { postgresPrograms, PostgresServer } from './postgres-server.js';
+import { connectSamples, shopScope, shopVariables } from './shop-url.js';
 
-const files = new PageFiles('docs/guides/fencing.md', 'all', 'docs/reference/sql-fencing.md');
+const samples = await useSamples('fencing');
+
+interface InvoicesService {
+  pay(id: string, amount: number): Promise<number>;
+  move(from: string, to: string, amount: number): Promise<void>;
+}
+
+interface MysqlGate {
+  readonly pool: Pool;
+  readonly gate: FencingGate<{ query(sql: string, parameters: unknown[]): Promise<unknown> }>;
+}
+
+function filesOf(...names: readonly string[]): PageFiles {
+  const files = new PageFiles(
+    names.map((name) => samples.take(`// ${name}`)),
+    names[0],
+  );
+  onTestFinished(() => files.remove());
+  return files;
+}
 
 describe('docs/guides/fencing.md', () => {
   let fixture: Fixture;
-  let print: ReturnType<typeof vi.spyOn>;
-
   beforeAll(async () => {
     fixture = await Fixture.start('conclave');
-    print = vi.spyOn(console, 'log').mockImplementation(() => undefined);
   });
-
-  afterAll(async () => {
-    print?.mockRestore();
-    await fixture?.end();
-    files.remove();
-  });
+  afterAll(() => fixture?.end());
 
   describe.skipIf(postgresPrograms === undefined)('on PostgreSQL (install postgresql)', () => {
     let server: PostgresServer;
@@ -32,63 +46,56 @@ describe('docs/guides/fencing.md', () => {
       server = await PostgresServer.start();
       vi.stubEnv('PGHOST', server.folder);
       vi.stubEnv('PGUSER', 'postgres');
-      files.place((code) => code.replace('127.0.0.1:2379', fixture.address));
     });
     afterAll(async () => {
       vi.unstubAllEnvs();
       await server?.end();
     });
 
-    it('pays with pg', async () => {
-      await files.load('pay-with-pg.ts');
-      await vi.waitFor(() => expect(print).toHaveBeenLastCalledWith('paid'), 30_000);
-    });
-
-    it('pays with TypeORM and Nest, answers 409 to a former holder, and moves between two invoices', async () => {
-      const { AppModule } = await files.load<{ AppModule: new () => object }>('app.module.ts');
+    it('pays with TypeORM and Nest, moves between two invoices, and rejects a former holder', async () => {
+      connectSamples(fixture.address);
+      const files = filesOf('invoices.service.ts', 'data-source.ts');
+      files.place();
+      const { InvoicesService } = await files.load<{ InvoicesService: new () => InvoicesService }>(
+        'invoices.service.ts',
+      );
       const { dataSource } = await files.load<{ dataSource: DataSource }>('data-source.ts');
-      const { move } = await files.load<{
-        move(amount: number, from: string, to: string, fence: Fence): Promise<void>;
-      }>('move-between-invoices.ts');
-      const module = await Test.createTestingModule({ imports: [AppModule] }).compile();
-      const app = module.createNestApplication<NestFastifyApplication>(new FastifyAdapter(), {
-        logger: false,
-      });
-      await app.init();
-      await app.getHttpAdapter().getInstance().ready();
-      const pay = async (): Promise<unknown[]> => {
-        const payload = { amount: 10 };
-        const answer = await app.inject({ method: 'POST', url: '/invoices/7/payments', payload });
-        return [answer.statusCode, answer.json()];
-      };
-      try {
-        await dataSource.query("INSERT INTO invoice VALUES ('7', 100), ('8', 0)");
-        expect(await pay()).toEqual([201, { open: 90 }]);
-        const lock = await fixture.client().locks.mutex('any').acquire();
-        const later = { ...lock.fence(), token: 2n ** 62n };
-        await move(30, '7', '8', later);
-        expect(await pay()).toEqual([409, { error: 'try again' }]);
-        expect(await dataSource.query('SELECT * FROM invoice ORDER BY id')).toEqual([
-          { id: '7', open: 60 },
-          { id: '8', open: 30 },
-        ]);
-      } finally {
-        await app.close();
-      }
+      await dataSource.initialize();
+      onTestFinished(() => dataSource.destroy());
+      await dataSource.runMigrations();
+      await dataSource.synchronize();
+      await dataSource.query("INSERT INTO invoice VALUES ('7', 100), ('8', 0)");
+      const providers = [InvoicesService, { provide: DataSource, useValue: dataSource }];
+      const module = await Test.createTestingModule({
+        imports: [ConclaveModule.forRoot()],
+        providers,
+      }).compile();
+      onTestFinished(() => module.close());
+      await module.init();
+      const invoices = module.get(InvoicesService);
+
+      expect(await invoices.pay('7', 10)).toBe(90);
+      await invoices.move('7', '8', 30);
+      const lock = await fixture.client().locks.mutex('any').acquire();
+      const later = { ...lock.fence(), token: 2n ** 62n };
+      await typeOrmFencingGate(dataSource).run('invoice/7', later, () => Promise.resolve());
+      await expect(invoices.pay('7', 10)).rejects.toThrow(FencedOffError);
+      await expect(invoices.move('8', '7', 10)).rejects.toThrow(FencedOffError);
+      expect(await dataSource.query('SELECT * FROM invoice ORDER BY id')).toEqual([
+        { id: '7', open: 60 },
+        { id: '8', open: 30 },
+      ]);
     });
 
-    it('rejects the write of a paused payment', async () => {
-      const own = new PageFiles('docs/guides/fencing.md', 'pay', 'docs/reference/sql-fencing.md');
-      onTestFinished(() => own.remove());
-      own.placeCompiled((code) => code.replace('127.0.0.1:2379', fixture.address));
+    it('rejects the write of a paused payment with pg', async () => {
+      const files = filesOf('pay.mjs', 'gate.mts');
+      files.place();
       server.createDatabase('pay');
       const sql = (statement: string): string => server.execute('\\connect pay', statement).trim();
+      const variables = { ...shopVariables(fixture.address), PGDATABASE: 'pay' };
       const pay = (amount: string) =>
-        new PageProgram(`import '${own.pathOf('pay.js')}';`, fixture.address, amount, { PGDATABASE: 'pay' });
-      // The first run applies the migrations, and finds no invoice.
-      expect(await pay('0').exitCode).toBe(0);
-      sql("INSERT INTO invoice VALUES ('7', 100)");
-      const { kv, leases, locks } = fixture.client();
+        new PageProgram(`import '${files.pathOf('pay.mjs')}';`, fixture.address, amount, variables);
+      const { kv, leases, locks } = fixture.client(shopScope);
       const question = (amount: number): unknown[] => [
         expect.stringMatching(new RegExp(`^token \\d+: 100 is open. Press Enter to pay ${amount}.$`)),
       ];
@@ -118,16 +125,23 @@ describe('docs/guides/fencing.md', () => {
 
   it.skipIf(!hasMariaDb)('pays with mysql2 (install mariadb-server)', async () => {
     const server = await MariaDbServer.start();
-    try {
-      files.place((code) =>
-        code
-          .replace('127.0.0.1:2379', fixture.address)
-          .replace("host: '127.0.0.1'", `socketPath: '${server.socketPath}'`),
+    onTestFinished(() => server.end());
+    const files = filesOf('mysql-gate.mts');
+    files.place((code) => code.replace("host: '127.0.0.1'", `socketPath: '${server.socketPath}'`));
+    const { gate, pool } = await files.load<MysqlGate>('mysql-gate.mts');
+    onTestFinished(() => pool.end());
+    await pool.query(fencingTableSql('mysql'));
+    await pool.query('CREATE TABLE payment (amount integer)');
+    const mutex = fixture.client().locks.mutex('invoice/7');
+    const former = await mutex.run((lock) => Promise.resolve(lock.fence()));
+    const pay = (fence: typeof former, amount: number) =>
+      gate.run('invoice/7', fence, (transaction) =>
+        transaction.query('INSERT INTO payment VALUES (?)', [amount]),
       );
-      await files.load('pay-with-mysql2.ts');
-      await vi.waitFor(() => expect(print).toHaveBeenLastCalledWith('paid at attempt', 1), 30_000);
-    } finally {
-      await server.end();
-    }
+
+    await mutex.run((lock) => pay(lock.fence(), 30));
+    await expect(pay(former, 10)).rejects.toThrow(FencedOffError);
+    const [rows] = await pool.query('SELECT amount FROM payment');
+    expect(rows).toEqual([{ amount: 30 }]);
   });
 });

@@ -18,6 +18,7 @@ import pg from 'pg';
 import { type Sql } from 'postgres';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { RedisServers } from '../../benchmark/latency/redis-servers.js';
+import { useSamples } from '../../docs/samples.js';
 import { freePorts, hasProgram } from '../../members/member-process.js';
 import { type LoginServer, mariaDbLogins, postgresLogins } from './login-servers.js';
 import { hasMariaDb } from './mariadb-server.js';
@@ -25,6 +26,8 @@ import { PageFiles } from './page-files.js';
 import { postgresPrograms } from './postgres-server.js';
 import { mysqlStyles, pgStyles } from './query-styles.js';
 import { underLoad } from './under-load.js';
+
+const samples = await useSamples('resources-pools');
 
 interface Tables {
   orders: { total: number };
@@ -61,7 +64,7 @@ async function instance(path: string, first: string) {
 
 /** Runs a sample of the guide. @param imports replaces the sample's imports of the application's own files. */
 function sample<T>(name: string, imports: object): Promise<T> {
-  const files = new PageFiles('docs/guides/resources.md', name, 'docs/reference/resources.md');
+  const files = new PageFiles([samples.take(`// ${name}`)], name);
   const slot = `the imports of ${name}`;
   Reflect.set(globalThis, slot, imports);
   files.place((code) =>

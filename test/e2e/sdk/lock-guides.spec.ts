@@ -1,15 +1,25 @@
 import { setTimeout } from 'node:timers/promises';
 import { type ConclaveClient } from '@conclave/client';
 import { ConclaveModule } from '@conclave/client/nest';
+import { FastifyAdapter, type NestFastifyApplication } from '@nestjs/platform-fastify';
 import { Test } from '@nestjs/testing';
+import { Redis } from 'ioredis';
+import Redlock from 'redlock';
 import { DataSource } from 'typeorm';
-import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { RedisServers } from '../../benchmark/latency/redis-servers.js';
+import { adapted } from '../../docs/markdown.js';
+import { useSamples } from '../../docs/samples.js';
 import { hasProgram } from '../../members/member-process.js';
 import { Fixture } from '../../members/member-fixture.js';
-import { PageFiles } from './page-files.js';
+import { runCommand } from '../server/command.js';
+import { loadSample, PageFiles } from './page-files.js';
 import { postgresPrograms, PostgresServer } from './postgres-server.js';
+import { connectSamples, shopScope, shopUrl } from './shop-url.js';
 import { stubService } from './stub-service.js';
+
+const samples = await useSamples('locks');
+const redlockSamples = await useSamples('locks-redlock');
 
 type Locked = <T>(names: string[], work: () => Promise<T>) => Promise<T>;
 
@@ -27,27 +37,44 @@ beforeAll(async () => {
 afterAll(() => fixture.end());
 
 describe('docs/guides/locks.md', () => {
-  const files = new PageFiles('docs/guides/locks.md');
-  beforeAll(() =>
-    files.place((code) =>
-      code.replace('127.0.0.1:2379', fixture.address).replace("env: 'dev'", "env: 'dev', cache: false"),
-    ),
-  );
-  afterAll(() => files.remove());
+  beforeEach(() => connectSamples(fixture.address));
 
-  it('prints what its comments say', async () => {
+  /** Loads the first of these files, which may import the others. Their waits are shortened. */
+  function load<T>(...names: readonly string[]): Promise<T> {
+    const files = new PageFiles(
+      names.map((name) => samples.take(`// ${name}`)),
+      names[0],
+    );
+    onTestFinished(() => files.remove());
+    files.place((code) => code.replace('sleep(5_000', 'sleep(1').replace("wait: '10s'", "wait: '50ms'"));
+    return files.load<T>(names[0]);
+  }
+
+  async function outputOf(name: string): Promise<string> {
     const print = vi.spyOn(console, 'log').mockImplementation(() => undefined);
     onTestFinished(() => print.mockRestore());
-    stubService(() => new Response('imported'));
-    await files.load('transfers.ts');
-    await files.load('import-prices.ts');
-    const [balances, ...lines] = print.mock.calls;
-    expect(balances).toEqual([80, 120]);
-    expect(lines.map(([, message]) => message as string)).toEqual([
-      'waiting for the lock',
-      expect.stringMatching(/^importing with token \d+$/),
-      'imported',
-    ]);
+    await load(name);
+    return print.mock.calls.map((words) => words.join(' ')).join('\n');
+  }
+
+  it('sets the URL with which the samples run', async () => {
+    const script = adapted(samples.take('export CONCLAVE_URL').code, { '127.0.0.1:2379': fixture.address });
+    const { stdout } = await runCommand('sh', ['-c', `${script}\nprintenv CONCLAVE_URL`]);
+    expect(String(stdout)).toBe(`${shopUrl(fixture.address)}\n`);
+  });
+
+  it('imports when the previous holder has finished', async () => {
+    const mutex = fixture.client(shopScope).locks.mutex('prices');
+    const previous = await mutex.acquire();
+    const printed = outputOf('import-prices.mjs');
+    await expect.poll(() => mutex.queue()).toHaveLength(2);
+    const [, { token }] = await mutex.queue();
+    await previous.release();
+    expect(await printed).toBe(samples.take('// import-prices.mjs').output!.replace(/\d+/, String(token)));
+  });
+
+  it('transfers in opposite directions', async () => {
+    expect(await outputOf('transfers.mjs')).toBe(samples.take('// transfers.mjs').output);
   });
 
   it.skipIf(postgresPrograms === undefined)(
@@ -62,7 +89,7 @@ describe('docs/guides/locks.md', () => {
       const database = new DataSource({ type: 'postgres', host: server.folder, username: 'postgres' });
       await database.initialize();
       onTestFinished(() => database.destroy());
-      const { reserve } = await files.load<{ reserve: Reserve }>('stock.ts');
+      const { reserve } = await load<{ reserve: Reserve }>('stock.ts');
       const clients = [fixture.client(), fixture.client()];
 
       await Promise.all([...clients, ...clients, ...clients].map((client) => reserve(client, database, '7')));
@@ -87,7 +114,7 @@ describe('docs/guides/locks.md', () => {
       most = Math.max(most, (running += 1));
       return new Promise((resolve) => responses.push(resolve));
     });
-    const done = files.load('exports.ts');
+    const done = load('exports.mjs');
     for (const [at, started] of [3, 4, 5, 5, 5].entries()) {
       await expect.poll(() => requests.length).toBe(started);
       running -= 1;
@@ -98,13 +125,13 @@ describe('docs/guides/locks.md', () => {
   });
 
   it('has a working Nest provider', async () => {
-    const { Accounts } = await files.load<{ Accounts: new () => Accounts }>('accounts.ts');
-    const imports = [ConclaveModule.forRoot({ endpoints: [fixture.address] })];
+    const { Accounts } = await load<{ Accounts: new () => Accounts }>('accounts.ts');
+    const imports = [ConclaveModule.forRoot()];
     const module = await Test.createTestingModule({ imports, providers: [Accounts] }).compile();
     onTestFinished(() => module.close());
     await module.init();
     const holders: number[] = [];
-    const { locks } = fixture.client();
+    const { locks } = fixture.client(shopScope);
     const requests = stubService(async () => {
       for (const name of ['account/1', 'account/2']) holders.push((await locks.mutex(name).queue()).length);
       return new Response('exported');
@@ -114,37 +141,57 @@ describe('docs/guides/locks.md', () => {
     expect(requests[0].headers.get('x-conclave-fencing-token')).toMatch(/^\d+$/);
     expect(await module.get(Accounts).export()).toBe('exported');
   });
+
+  it('has a Nest application that pays under the lock, and responds with 409 while it is busy', async () => {
+    const { AppModule } = await load<{ AppModule: new () => object }>(
+      'app.module.ts',
+      'payments.controller.ts',
+    );
+    const requests = stubService(() => new Response('paid'));
+    const module = await Test.createTestingModule({ imports: [AppModule] }).compile();
+    const app = module.createNestApplication<NestFastifyApplication>(new FastifyAdapter(), { logger: false });
+    onTestFinished(() => app.close());
+    await app.init();
+    await app.getHttpAdapter().getInstance().ready();
+    await fixture.client(shopScope).locks.mutex('invoice/8').acquire();
+
+    const paid = await app.inject({ method: 'POST', url: '/invoices/7/pay' });
+    expect([paid.statusCode, paid.body]).toEqual([201, 'paid']);
+    const busy = await app.inject({ method: 'POST', url: '/invoices/8/pay' });
+    expect(busy.json()).toMatchObject({ statusCode: 409, code: 'busy' });
+    expect(requests.map(({ url }) => url)).toEqual(['https://payments.example/invoices/7/charge']);
+    expect(requests[0].headers.get('x-conclave-fencing-token')).toMatch(/^\d+$/);
+  });
 });
 
-describe.skipIf(!hasProgram('redis-server'))('docs/guides/redlock.md (install redis-server)', () => {
-  const files = new PageFiles('docs/guides/redlock.md');
+describe.skipIf(!hasProgram('redis-server'))('the move from Redlock (install redis-server)', () => {
   let servers: RedisServers;
-  let before: { withRedlock: Locked; redis: { disconnect(): void } };
-  let during: { withBoth: Locked };
-  let after: { withConclave: Locked; client: ConclaveClient };
+  let redis: Redis;
+  let withRedlock: Locked;
+  let withBoth: Locked;
+  let withConclave: Locked;
 
   beforeAll(async () => {
     servers = new RedisServers();
     await servers.start(false);
-    files.place((code) =>
-      code
-        .replace('127.0.0.1:6379', servers.firstAddress)
-        .replace('127.0.0.1:2379', fixture.address)
-        .replace("env: 'prod'", "env: 'prod', cache: false"),
-    );
-    before = await files.load('with-redlock.ts');
-    during = await files.load('with-both.ts');
-    after = await files.load('with-conclave.ts');
+    redis = new Redis(`redis://${servers.firstAddress}`);
+    const redlock = new Redlock([redis], { retryCount: 200, retryDelay: 50, retryJitter: 50 });
+    const client = fixture.client();
+    withRedlock = async (names, work) => {
+      const lock = await redlock.lock(names, 30_000);
+      return work().finally(() => lock.unlock());
+    };
+    withConclave = (names, work) => client.locks.mutex(names).run(work);
+    const { code } = redlockSamples.take('withBoth');
+    ({ withBoth } = await loadSample<{ withBoth: Locked }>(code, { client, redlock }));
   });
   afterAll(async () => {
-    before?.redis.disconnect();
-    await after?.client.close();
+    redis?.disconnect();
     await servers.remove();
-    files.remove();
   });
 
   it.each([1, 2])('loses no update during deployment %i', async (deployment) => {
-    const other = deployment === 1 ? before.withRedlock : after.withConclave;
+    const other = deployment === 1 ? withRedlock : withConclave;
     let count = 0;
     const increment = async (): Promise<void> => {
       count = await setTimeout(20, count + 1);
@@ -152,12 +199,12 @@ describe.skipIf(!hasProgram('redis-server'))('docs/guides/redlock.md (install re
     const repeat = async (locked: Locked, names: string[]): Promise<void> => {
       for (let turn = 0; turn < 8; turn++) await locked(names, increment);
     };
-    await Promise.all([repeat(other, ['a', 'b']), repeat(during.withBoth, ['b', 'a'])]);
+    await Promise.all([repeat(other, ['a', 'b']), repeat(withBoth, ['b', 'a'])]);
     expect(count).toBe(16);
   });
 
   it('has two holders when the first deployment is skipped', async () => {
-    const second = (): Promise<string> => after.withConclave(['a'], () => Promise.resolve('both hold'));
-    expect(await before.withRedlock(['a'], second)).toBe('both hold');
+    const second = (): Promise<string> => withConclave(['a'], () => Promise.resolve('both hold'));
+    expect(await withRedlock(['a'], second)).toBe('both hold');
   });
 });

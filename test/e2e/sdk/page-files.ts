@@ -1,26 +1,41 @@
-import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
+import { readPage } from '../../docs/markdown.js';
+import { type Sample } from '../../docs/samples.js';
 import { repositoryRoot } from '../../members/member-process.js';
-import { javaScriptOf } from './page-program.js';
+
+type PageFile = readonly [name: string, code: string];
+
+function fileOfSample({ code, location }: Sample): PageFile {
+  const name = /^\/\/ (\S+)\n/.exec(code)?.[1];
+  if (name === undefined) throw new Error(`${location} does not begin with a comment that names its file`);
+  return [name, code];
+}
+
+function filesOfPage(page: string): PageFile[] {
+  const blocks = readPage(page).matchAll(/^```ts.*\n\/\/ (\S+)\n([^]*?)^```$/gm);
+  return [...blocks].map(([, name, code]) => [name, code]);
+}
 
 /**
- * Writes the complete files of a Markdown page into a folder. The folder is inside the repository, so that
- * the files find the same packages as the tests.
+ * Writes complete files of the manual into a folder. The folder is inside the repository, so that the files find the
+ * same packages as the tests.
  */
 export class PageFiles {
   private readonly folder: string;
-  private readonly files: readonly (readonly [name: string, code: string])[];
+  private readonly files: readonly PageFile[];
 
   /**
+   * @param source samples whose first line is a comment with their file name, or a page.
    * @param use separates folders. Node caches imported modules by path, even if the file is written again.
    * @param continuation a page with further files of the same program.
    */
-  constructor(page: string, use = 'all', continuation?: string) {
-    const read = (path: string): string => readFileSync(join(repositoryRoot, path), 'utf8');
-    const text = read(page) + (continuation === undefined ? '' : read(continuation));
-    this.files = [...text.matchAll(/^```ts\n\/\/ (\S+)\n([^]*?)^```$/gm)].map(
-      ([, name = '', code = '']) => [name, code] as const,
-    );
+  constructor(source: readonly Sample[] | string, use = 'all', continuation?: string) {
+    const page = typeof source === 'string' ? source : source[0].page;
+    this.files =
+      typeof source === 'string'
+        ? [page, continuation ?? []].flat().flatMap(filesOfPage)
+        : source.map(fileOfSample);
     this.folder = join(repositoryRoot, `test/e2e/sdk/.${basename(page)}-${use}-${process.pid}`);
   }
 
@@ -28,13 +43,6 @@ export class PageFiles {
   place(changed: (code: string) => string = (code) => code): void {
     mkdirSync(this.folder, { recursive: true });
     for (const [name, code] of this.files) writeFileSync(join(this.folder, name), changed(code));
-  }
-
-  /** Like `place`, but writes `.js` files, which another process can import. */
-  placeCompiled(changed: (code: string) => string): void {
-    mkdirSync(this.folder, { recursive: true });
-    for (const [name, code] of this.files)
-      writeFileSync(this.pathOf(name.replace(/\.ts$/, '.js')), javaScriptOf(changed(code)));
   }
 
   pathOf(name: string): string {

@@ -57,6 +57,7 @@ async function start(
   { onTestFinished }: TestContext,
   args: readonly string[],
   state: string | null = 'up-to-date',
+  parameters = '',
 ) {
   const id = { env, app: `app-${++apps}`, namespace: 'main' };
   await center.createApp({ name: id.app });
@@ -73,7 +74,7 @@ async function start(
         lastRows.set(change.key, decodeInstance(new TextDecoder().decode(change.value)));
     }
   });
-  const url = `conclave://${member.address}?env=${env}&app=${id.app}&namespaces=${id.app}/main&prefix=APP`;
+  const url = `conclave://${member.address}?env=${env}&app=${id.app}&namespaces=${id.app}/main&prefix=APP${parameters}`;
   const child = spawn(process.execPath, args, {
     cwd: sdkFolder,
     env: {
@@ -145,7 +146,8 @@ describe.concurrent('a real process', () => {
     expect(await client.kv.get(`${prefix}own`)).toBeNull();
   });
 
-  it('that dies before its first report names its release', async (test) => {
+  // Its exit has a fixed time to start a thread and connect, so the other tests must not start processes meanwhile.
+  it('that dies before its first report names its release', { concurrent: false }, async (test) => {
     const { stop, rows } = await start(test, sdk('', 'throw new Error()'), null);
     await stop();
     expect(rows()).toMatchObject([{ crashed: true }]);
@@ -249,6 +251,13 @@ describe.concurrent('a real process', () => {
     await vi.waitFor(async () => expect(await capabilities()).not.toContain('loading'));
     expect(await stop('SIGTERM')).toBe(true);
     expect(stderr()).not.toContain('keep-alive');
+  });
+
+  it('with the preload and a client warns once that authentication is disabled', async (test) => {
+    const args = [...preload, ...sdk('client.close()')];
+    const { stop, stderr } = await start(test, args, 'up-to-date', '&token=shop:secret');
+    await stop();
+    expect(stderr().match(/authentication is disabled/g)).toHaveLength(1);
   });
 
   it('of conclave run is pending until its command has settled', async (test) => {

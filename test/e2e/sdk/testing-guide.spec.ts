@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
 import { ConclaveModule } from '@conclave/client/nest';
@@ -8,12 +8,11 @@ import { Module, type ModuleMetadata } from '@nestjs/common';
 import { ConfigModule, ConfigService } from '@nestjs/config';
 import { Test } from '@nestjs/testing';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { codeWith } from '../../docs/markdown.js';
-import { repositoryRoot } from '../../members/member-process.js';
+import { useSamples } from '../../docs/samples.js';
 import { loadSample } from './page-files.js';
 
-const guide = readFileSync(join(repositoryRoot, 'docs/guides/testing.md'), 'utf8');
-const examples = [...guide.matchAll(/```ts\n([\s\S]*?)```/g)].map(([, code = '']) => code);
+const samples = await useSamples('testing');
+const examples = samples.takeAll(({ language }) => language === 'ts').map(({ code }) => code);
 
 describe('docs/guides/testing.md', async () => {
   // The folder is inside the repository, so that its files find the same packages as the tests.
@@ -30,9 +29,9 @@ describe('docs/guides/testing.md', async () => {
     rmSync(folder, { recursive: true });
   }
 
-  it('has three examples, and each is a test', ({ task }) => {
-    expect(examples).toHaveLength(3);
-    expect(task.suite?.tasks.filter((other) => other !== task)).toHaveLength(3);
+  it('has four examples, and each is a test', ({ task }) => {
+    expect(examples).toHaveLength(4);
+    expect(task.suite?.tasks.filter((other) => other !== task)).toHaveLength(4);
   });
 });
 
@@ -56,7 +55,7 @@ it('replaces the connection of an unchanged AppModule, as docs/guides/testing.md
   })
   class AppModule {}
 
-  const sample = await codeWith('docs/guides/testing.md', 'imports: [AppModule');
+  const sample = samples.take('imports: [AppModule').code;
   const { metadata } = await loadSample<{ metadata: ModuleMetadata }>(
     `export const metadata = { ${sample} };`,
     {

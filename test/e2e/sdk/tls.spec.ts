@@ -13,12 +13,15 @@ import {
 import { firstValueFrom, filter } from 'rxjs';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { runCli } from '../../behavior/run-cli.js';
-import { adapted, codeWith } from '../../docs/markdown.js';
+import { adapted } from '../../docs/markdown.js';
+import { useSamples } from '../../docs/samples.js';
 import { freePorts, type MemberKind, MemberProcess } from '../../members/member-process.js';
 import { Relay } from '../../members/relay.js';
 import { quickTargets } from '../../members/targets.js';
 import { type KeyPair, TestAuthority } from '../grpc-interop/certificates.js';
 import { loadSample } from './page-files.js';
+
+const samples = await useSamples('sdk-tls');
 
 const folder = mkdtempSync(join(tmpdir(), 'conclave-sdk-tls-'));
 let trusted: TestAuthority;
@@ -171,7 +174,7 @@ describe.each(quickTargets)('TLS with %s', (kind) => {
 });
 
 describe('TLS', () => {
-  it('works with a password file and discovery, as docs/reference/sdk-behavior.md shows', async () => {
+  it('works with a password file and discovery, as docs/guides/sdk.md shows', async () => {
     const flags = ['--client-cert-auth', `--trusted-ca-file=${trusted.certificatePath}`, '--bcrypt-cost=4'];
     const member = await TlsMember.start('conclave', trusted.issue('server'), flags);
     // The certificate's name is no user, so only the password grants access.
@@ -197,7 +200,7 @@ describe('TLS', () => {
     const relays = [await Relay.to(member.port), await Relay.to(member.port)];
     for (const relay of relays) onTestFinished(() => relay.close());
 
-    const sample = adapted(await codeWith('docs/reference/sdk-behavior.md', 'caFile'), {
+    const sample = adapted(samples.take('caFile').code, {
       'store-1.example:2379': relays[0].address,
       'store-2.example:2379': relays[1].address,
       '/run/secrets/store': join(own, 'password'),

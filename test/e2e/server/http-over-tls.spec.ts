@@ -1,7 +1,8 @@
 import { connect } from 'node:http2';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { TunnelProxy } from '../../../apps/center/src/testing/tunnel-proxy.js';
 import { freePorts, hasProgram, MemberProcess, conclaveProgram } from '../../members/member-process.js';
 import { TestAuthority } from '../grpc-interop/certificates.js';
 import { temporaryFolder } from '../grpc-interop/command.js';
@@ -67,9 +68,16 @@ describe('clients that offer HTTP/2 and HTTP/1.1 alike', () => {
     expect((await curl(`${metricsUrl}/v3/kv/range`, '-d', '{}')).stdout.toString()).toContain('Not Found');
   });
 
-  it('the health check of containers finds the member by its flags', async () => {
+  it('the health check of containers finds the member by its flags, and uses no proxy', async () => {
     const command = [conclaveProgram, 'healthcheck', String(member.pid)];
-    expect(await runCommand(process.execPath, command)).toMatchObject({ code: 0, stderr: '' });
+    const proxy = await TunnelProxy.start();
+    onTestFinished(() => proxy.close());
+    const environment = { NODE_USE_ENV_PROXY: '1', https_proxy: proxy.url, no_proxy: '', NO_PROXY: '' };
+    expect(await runCommand(process.execPath, command, { environment })).toMatchObject({
+      code: 0,
+      stderr: '',
+    });
+    expect(proxy.requests).toEqual([]);
   });
 
   it.skipIf(!hasProgram('curl'))(

@@ -1,6 +1,14 @@
 import { watchEvents, watchSignals } from './changes.js';
 import { connection, endpoints, replacements } from './client-state.js';
-import { currentDocument, document, refChanges, refSelection, snapshot, status } from './documents.js';
+import {
+  currentDocument,
+  document,
+  refChanges,
+  refCurrent,
+  refSelection,
+  snapshot,
+  status,
+} from './documents.js';
 import { hold, leaseState, participation, sessionState, validity } from './holds.js';
 import { instances, leader, mutexQueue, rwlockQueue } from './lists.js';
 import { topic } from './messages.js';
@@ -8,7 +16,7 @@ import { plainValue, watchState } from './plain-keys.js';
 import { registrationState } from './registrations.js';
 import { type Subscribe } from './subscriber.js';
 
-/** One entry for each row of the table in docs/reference/observables.md. */
+/** One entry for each row of the table of Observables in docs/reference/sdk.md. */
 export const catalog = {
   'client.connection$': connection,
   'cluster.endpoints$': endpoints,
@@ -21,6 +29,7 @@ export const catalog = {
   'config.current$()': currentDocument,
   'config.snapshot$()': snapshot,
   'config.status$': status,
+  'ref.current$': refCurrent,
   'ref.changes$': refChanges,
   'ref.select()': refSelection,
   'lease.state$': leaseState,

@@ -116,6 +116,10 @@ export function status(context: Context): Subscriber {
   };
 }
 
+export function refCurrent(context: Context): Subscriber {
+  return ofRef(context, (ref) => ref.current$.pipe(map(effectiveOf)));
+}
+
 export function refChanges(context: Context): Subscriber {
   return ofRef(context, (ref) =>
     ref.changes$.pipe(

@@ -7,7 +7,7 @@ import { Checker, settleMs } from './checker.js';
 
 type Rate = readonly [messages: number, windowMs: number];
 
-/** From `docs/reference/webhooks.md`: what each service allows, and the pace that the center promises. */
+/** From `docs/guides/webhooks.md`: what each service allows, and the pace that the center promises. */
 const rates: Readonly<Record<WebhookKind, { limits: readonly Rate[]; pace: readonly Rate[] }>> = {
   generic: { limits: [], pace: [] },
   feishu: { limits: [[100, 60_000]], pace: [[1, 660]] },

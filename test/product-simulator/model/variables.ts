@@ -1,6 +1,6 @@
 import { Secret, type Values } from './values.js';
 
-/** The variables of a `.env` export, as `docs/reference/import-export.md` describes them. Secrets stay encrypted. */
+/** The variables of a `.env` export, as `docs/guides/import-export.md` describes them. Secrets stay encrypted. */
 export function variablesOf(values: Values): Readonly<Record<string, string>> {
   return Object.fromEntries(
     [...values].flatMap(([path, value]) => (value === null ? [] : [[variableOf(path), textOf(value)]])),

@@ -139,7 +139,7 @@ export function startPrimary(site: Placement['site']): void {
   const config: InternalConfigOptions = {
     ...identityOf({ id: 'primary', build: 'a' }),
     restartOnly: ['mode'],
-    [internal]: { isPreload: true },
+    [internal]: { role: 'preload' },
   };
   void site.newClient(site.newHost(), config).config.ref(Settings);
 }

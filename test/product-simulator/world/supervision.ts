@@ -26,7 +26,13 @@ export function restartPlan(env: string, namespaces: readonly string[], hasHealt
 
 /** Completes the options of a wrapper's client. */
 export function wrapperConfig({ variables }: RunPlan, own: ConfigOptions): InternalConfigOptions {
-  return { ...own, cache: false, restartsApplication: true, report: true, [internal]: { variables } };
+  return {
+    ...own,
+    cache: false,
+    restartsApplication: true,
+    report: true,
+    [internal]: { command: { variables } },
+  };
 }
 
 /** The production code of `conclave run`, with simulated commands and time. */

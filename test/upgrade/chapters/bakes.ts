@@ -101,6 +101,8 @@ export function verdicts(commit: string): void {
     const rotate = async (path: string): Promise<void> => {
       await draft(path, `second-${path}`);
       await center.release({ env, documents, policy: { rollBack: true, bakeMs: 100 } });
+      // The advice depends on the end of the bake, and the CLI can start sooner.
+      await expect.poll(async () => (await center.verdict(billing))?.state, patience).not.toBe('pending');
     };
 
     await rotate('lazy');

@@ -17,9 +17,15 @@ const liveFields = new Set(['since', 'remainingSeconds', 'file']);
 
 function storedPart(key: string, value: unknown): unknown {
   // Equally good search results are in the order in which a center indexed them.
-  if (key === 'found') return (value as Found[]).toSorted((a, b) => placeOf(a).localeCompare(placeOf(b)));
+  if (key === 'found')
+    return releasedOnly(value as Found[]).toSorted((a, b) => placeOf(a).localeCompare(placeOf(b)));
   if (key === 'issues') return withoutRepeats(value as StatusIssue[]);
   return liveFields.has(key) ? undefined : value;
+}
+
+/** A center of 0.6.0 finds neither drafted nor inherited values. */
+function releasedOnly(found: readonly Found[]): readonly Found[] {
+  return found.filter(({ isDraft, inheritedFrom }) => isDraft === undefined && inheritedFrom === undefined);
 }
 
 /** A center of 0.6.0 lists a failed verdict in addition to the rejection, crash or health check that has caused it. */

@@ -66,6 +66,16 @@ const serviceOf = (build: string): string => `
   console.log('started', process.env.APP_MODE, settings.value.mode);
   setInterval(() => {}, 60_000);`;
 
+/** It has no Nest module, so only the current SDK joins its wrapper, and only because it reports its start. */
+const plainService = `
+  import { configClass, createClient } from '@conclave/client';
+  const client = createClient({ config: { build: 'plain', start: { timeout: '60s', up: 'manual' } } });
+  const validate = ({ mode }) => (mode === 'invalid' ? { violations: ['mode: is invalid'] } : { value: { mode } });
+  const settings = await client.config.ref(configClass({ name: 'Settings', namespace: 'billing', validate }));
+  client.markUp();
+  console.log('started', process.env.APP_MODE, settings.value.mode);
+  setInterval(() => {}, 60_000);`;
+
 export function sharedMachine(commit: string): void {
   it('reports, checks and restarts its SDK under a current conclave run, and the reverse', async () => {
     const member = await startStore('conclave');
@@ -75,9 +85,10 @@ export function sharedMachine(commit: string): void {
     const services = [
       { id: 'new-wrapper', program: conclaveProgram, sdkPackage: releasedPackage(commit) },
       { id: 'old-wrapper', program: releasedProgram(commit), sdkPackage: currentPackage },
+      { id: 'plain', program: releasedProgram(commit), sdkPackage: currentPackage },
     ].map(({ id, program, sdkPackage }) => {
       const own = [`--instance-id=${id}`, `--cache-dir=${join(member.directory, id)}`];
-      return startScript(member, sdkPackage, serviceOf(id), [
+      return startScript(member, sdkPackage, id === 'plain' ? plainService : serviceOf(id), [
         process.execPath,
         program,
         'run',
@@ -90,11 +101,12 @@ export function sharedMachine(commit: string): void {
     const expectStart = async (mode: string, release: string): Promise<void> => {
       for (const { output } of services)
         await expect.poll(output, patience).toContain(`started ${mode} ${mode}`);
-      await expect.poll(() => center.progress(billing), patience).toMatchObject({ release, applied: 2 });
+      await expect.poll(() => center.progress(billing), patience).toMatchObject({ release, applied: 3 });
       // An SDK that has not reached its wrapper would be a further instance.
       expect(await center.instances(env)).toMatchObject([
         { instance: 'new-wrapper' },
         { instance: 'old-wrapper' },
+        { instance: 'plain' },
       ]);
     };
     await expectStart('good', '1');
@@ -107,7 +119,7 @@ export function sharedMachine(commit: string): void {
         .flatMap(({ state, checkedBy }) => (state === 'rejected' ? checkedBy : []))
         .sort();
     };
-    await expect.poll(rejecters, patience).toEqual(['new-wrapper', 'old-wrapper']);
+    await expect.poll(rejecters, patience).toEqual(['new-wrapper', 'old-wrapper', 'plain']);
 
     await center.editDraft(billing, { set: { mode: 'other' } });
     await center.release({ env, documents });

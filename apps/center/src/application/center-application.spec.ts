@@ -1,4 +1,10 @@
-import { authorHeader, CenterClient, type Failure, type NamespaceName } from '@conclave/center-api';
+import {
+  authorHeader,
+  CenterClient,
+  type Failure,
+  type NamespaceName,
+  type NamespaceState,
+} from '@conclave/center-api';
 import { type ConclaveClient } from '@conclave/client';
 import { fakeConclave } from '@conclave/client/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -12,12 +18,13 @@ let client: ConclaveClient;
 let center: TestCenter;
 let url: string;
 let ann: CenterClient;
+let now = 1;
 
 beforeAll(async () => {
   client = fakeConclave().client();
   center = await openTestCenter(client, {
     hasRoutes: true,
-    wall: () => 1,
+    wall: () => now,
     version: '1.2.3',
     onDefect: (error) => defects.push(error),
   });
@@ -41,7 +48,9 @@ describe('the HTTP API', () => {
   it('does what its client asks, from the first app to a rollback', async () => {
     expect(await ann.info()).toMatchObject({ version: '1.2.3', limits: { documents: 25 } });
     await ann.createEnv({ name: 'prod', isProduction: true });
+    now += 1;
     await ann.createApp({ name: 'shop' });
+    now += 1;
     await ann.createNamespace('shop', { name: 'billing' });
     await ann.saveDraft(billing, { content: 'max: 3\n', seen: '0' });
     const released = await ann.release({ env: 'prod', documents: [drafted], comment: 'first' });
@@ -71,8 +80,10 @@ describe('the HTTP API', () => {
       comment: 'too many',
       releases: [{ release: '3', isInForce: true, changeCount: 1, changes: [{ before: 7, after: 3 }] }],
     });
-    const [first] = done;
-    expect((await ann.activity('prod', { before: first!.id, limit: 1 }))[0]?.id).toBe(done[1]?.id);
+    // Entries of one millisecond can change their order when the index becomes ready, so these have different times.
+    const [later, oldest] = done.slice(-2);
+    expect([later?.action, oldest?.action]).toEqual(['app-created', 'env-created']);
+    expect(await ann.activity('prod', { before: later!.id, limit: 1 })).toEqual([oldest]);
   });
 
   it('is described as its client uses it', async () => {
@@ -310,5 +321,53 @@ describe('the HTTP API', () => {
     );
     const preflight = await fetch(`${url}/api/v1/apps`, { method: 'OPTIONS', headers: other });
     expect(preflight.headers.get('access-control-allow-origin')).toBeNull();
+  });
+});
+
+describe('a large namespace', () => {
+  const large: NamespaceName = { env: 'large', app: 'large', namespace: 'main' };
+  const path = '/api/v1/envs/large/apps/large/namespaces/main';
+  const content = Array.from({ length: 500 }, (_, at) => `key${at}: the value number ${at}\n`).join('');
+  const release = () => ann.release({ env: large.env, documents: [{ app: 'large', namespace: 'main' }] });
+  beforeAll(async () => {
+    await ann.createEnv({ name: large.env });
+    await ann.createApp({ name: large.app });
+    await ann.createNamespace(large.app, { name: large.namespace });
+    await ann.saveDraft(large, { content, seen: '0' });
+    await release();
+  });
+
+  it('is compressed for a client that accepts that, unlike the responses of unmarked routes', async () => {
+    async function encodingOf(route: string, accepted: string): Promise<string | null> {
+      const response = await fetch(url + route, { headers: { 'accept-encoding': accepted } });
+      expect(await response.text()).toContain('the value number 499');
+      return response.headers.get('content-encoding');
+    }
+    expect(await encodingOf(path, 'gzip, deflate')).toBe('gzip');
+    expect(await encodingOf(path, 'identity')).toBeNull();
+    expect(await encodingOf('/api/v1/envs/large/apps/large/config?namespace=main', 'gzip, br')).toBeNull();
+  });
+
+  it('transfers its current document again only after a release', async () => {
+    const known = await ann.namespace(large);
+    await ann.editDraft(large, { set: { key1: 'new' } });
+    const abridged = await fetch(`${url}${path}?seenCurrent=${known.current!.revision}`);
+    const { current } = (await abridged.json()) as NamespaceState;
+    expect(current).toEqual({ ...known.current, content: '', lastChanges: {}, isAbridged: true });
+    expect(await ann.namespace(large, known)).toEqual(await ann.namespace(large));
+    await release();
+    expect(await ann.namespace(large, known)).toEqual(await ann.namespace(large));
+  });
+
+  it('passes the condition of an edit unchanged, and rejects null in its place', async () => {
+    const value = { constructor: null, toString: 1 };
+    await ann.editDraft(large, { set: { odd: value }, seenValues: {} });
+    await ann.editDraft(large, { set: { odd: 1 }, seenValues: { odd: value } });
+    await expect(ann.editDraft(large, { remove: ['odd'], seenValues: {} })).rejects.toMatchObject({
+      reason: 'value-changed',
+    });
+    await expect(ann.editDraft(large, { remove: ['odd'], seenValues: null as never })).rejects.toMatchObject({
+      field: 'seenValues',
+    });
   });
 });

@@ -6,6 +6,7 @@ import { type CenterOptions } from '../platform/runtime/center-options.js';
 import { type CenterRuntime } from '../platform/runtime/runtime.js';
 import { bodyBytesMax } from './body-limit.js';
 import { CenterModule } from './center.module.js';
+import { compressResponses } from './compression.js';
 import { createOpenApi } from './open-api.js';
 
 /** A name has up to 255 bytes, and each may be percent-encoded in a URL. */
@@ -35,6 +36,7 @@ export async function createCenterApplication(
     logger: ['warn', 'error', 'fatal'],
     abortOnError: false,
   });
+  await compressResponses(app.getHttpAdapter().getInstance());
   const openApi = (): OpenAPIObject => createOpenApi(app);
   SwaggerModule.setup('api/docs', app, openApi, { jsonDocumentUrl: 'api/docs/openapi.json' });
   return { app, openApi };

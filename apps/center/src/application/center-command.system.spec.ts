@@ -20,7 +20,7 @@ it('deletes its temporary index when it cannot listen', async () => {
     rmSync(folder, { recursive: true });
   });
   const address = `127.0.0.1:${(occupant.address() as AddressInfo).port}`;
-  await runCenter({ version: '1', endpoints: address, listen: address, releases: '1', auditDays: '1' }, {});
+  await runCenter({ version: '1', endpoints: address, listen: address, releases: '1', auditDays: '1' });
   expect(stderr).toHaveBeenCalledWith(expect.stringContaining('EADDRINUSE'));
   expect(process.exitCode).toBe(1);
   expect(readdirSync(folder)).toEqual([]);

@@ -2,11 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { type ClientOptions, createClient } from '@conclave/client';
-import {
-  proxyBypassProblem,
-  type ProxySettings,
-  proxyUrlProblem,
-} from '../platform/outgoing/proxy-settings.js';
+import { type ProxySettings } from '../platform/outgoing/proxy-settings.js';
 import { connectLogin } from './standalone-login.js';
 
 /** The options as text from the command line. */
@@ -15,7 +11,7 @@ export interface CenterCommandOptions {
   readonly endpoints: string;
   /** `host:port` */
   readonly listen: string;
-  /** `name` or `name:password`. The password may be in CONCLAVE_PASSWORD instead. */
+  /** `name:password` */
   readonly user?: string;
   /** Authenticates callers against the users of the store. Beyond loopback, it must be true or false. */
   readonly login?: boolean;
@@ -43,17 +39,22 @@ const exitUsage = 2;
 /**
  * Runs a config center for an existing store of Conclave or etcd, until a signal ends it: `conclave center`.
  */
-export async function runCenter(options: CenterCommandOptions, environment = process.env): Promise<void> {
+export async function runCenter(options: CenterCommandOptions): Promise<void> {
   const tell = (line: string): void => void process.stderr.write(`${line}\n`);
   const [, host = '', port = ''] = /^(.+):(\d{1,5})$/.exec(options.listen) ?? [];
   const numbers = [options.releases, options.auditDays].map(Number);
-  const proxy = proxyOf(options, environment);
   const problem =
     host === '' || !numbers.every((number) => Number.isInteger(number) && number > 0)
       ? '--listen must be host:port, and --releases and --audit-days must be positive integers'
-      : (loginProblem(host, options.login) ?? (proxy && proxyProblem(proxy)));
-  if (problem !== undefined) {
-    tell(problem);
+      : loginProblem(host, options.login);
+  let proxy: ProxySettings | undefined;
+  try {
+    if (problem !== undefined) throw new Error(problem);
+    // Loading Nest takes a while, so errors in the other flags are reported first.
+    const { readProxySettings } = await import('./center-variables.js');
+    proxy = await readProxySettings(options);
+  } catch (error) {
+    tell((error as Error).message);
     process.exitCode = exitUsage;
     return;
   }
@@ -62,12 +63,11 @@ export async function runCenter(options: CenterCommandOptions, environment = pro
     if (temporary !== undefined) rmSync(dirname(temporary), { recursive: true, force: true });
   };
   try {
-    const clientOptions = clientOptionsOf(options, environment, tell);
+    const clientOptions = clientOptionsOf(options, tell);
     const client = createClient(clientOptions);
     const login = options.login === true ? { member: await connectLogin(client, clientOptions) } : undefined;
     const index = options.database ?? (temporary = temporaryIndex());
     const [releases = 1, auditDays = 1] = numbers;
-    // Loading Nest takes a while, so errors in the flags and credentials are reported first.
     const { serveCenter } = await import('./serve-center.js');
     const center = await serveCenter({
       client,
@@ -106,17 +106,6 @@ export function loginProblem(host: string, login: boolean | undefined): string |
   );
 }
 
-function proxyOf(options: CenterCommandOptions, environment: NodeJS.ProcessEnv): ProxySettings | undefined {
-  const url = options.proxy ?? environment['CONCLAVE_CENTER_PROXY'];
-  const hosts = options.proxyBypass ?? environment['CONCLAVE_CENTER_PROXY_BYPASS'] ?? '';
-  return url ? { url, bypass: hosts.split(/[\s,]+/).filter(Boolean) } : undefined;
-}
-
-function proxyProblem({ url, bypass }: ProxySettings): string | undefined {
-  const [ofUrl, ofBypass] = [proxyUrlProblem(url), proxyBypassProblem(bypass)];
-  return ofUrl === undefined ? ofBypass && `--proxy-bypass: ${ofBypass}` : `--proxy: ${ofUrl}`;
-}
-
 function temporaryIndex(): string {
   try {
     return join(mkdtempSync(join(tmpdir(), 'conclave-center-')), 'index.sqlite');
@@ -128,10 +117,9 @@ function temporaryIndex(): string {
 
 function clientOptionsOf(
   { endpoints, user, cacert, cert, key }: CenterCommandOptions,
-  environment: NodeJS.ProcessEnv,
   tell: (line: string) => void,
 ): ClientOptions {
-  const [username, password = environment['CONCLAVE_PASSWORD'] ?? ''] = user?.split(/:(.*)/s) ?? [];
+  const [username, password = ''] = user?.split(/:(.*)/s) ?? [];
   const files = {
     ...(cacert === undefined ? {} : { caFile: cacert }),
     ...(cert === undefined ? {} : { certFile: cert }),

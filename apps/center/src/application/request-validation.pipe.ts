@@ -1,28 +1,50 @@
 import { CenterError } from '@conclave/center-api';
 import { type ArgumentMetadata, ValidationPipe } from '@nestjs/common';
 import { type ValidationError } from 'class-validator';
+import { LRUCache } from 'lru-cache';
 import { EditDraftDto } from '../editing/draft/draft.dto.js';
 import { keepsNullKey } from '../platform/dto/int64.js';
+import { ConfigQuery } from '../release/delivery/delivery.dto.js';
 
 /** Far above any DTO. class-transformer recurses by level, and its time is quadratic in the number of fields. */
 const levelsMax = 10;
 const fieldsMax = 100;
 const objectsMax = 5_000;
 
+/** The fields of an edit that hold configuration values. */
+const valueFields: ReadonlySet<string> = new Set<keyof EditDraftDto>(['set', 'seenValues']);
+
 /** Validates requests against their DTOs, and reports the first error in the format of the API. */
 export class RequestValidationPipe extends ValidationPipe {
+  /** A client that polls repeats its query, and validating that costs more than building the response. */
+  private readonly polledQueries = new LRUCache<string, object>({
+    maxSize: 4 * 2 ** 20,
+    sizeCalculation: (_query, text) => 300 + 2 * text.length,
+  });
+
   constructor() {
     super({ transform: true, whitelist: true, forbidNonWhitelisted: true, exceptionFactory: firstError });
   }
 
   override async transform(value: unknown, metadata: ArgumentMetadata): Promise<unknown> {
-    if (metadata.metatype !== EditDraftDto || !isRecord(value) || !isRecord(value['set'])) {
-      return this.transformBounded(value, metadata);
-    }
+    if (metadata.metatype === ConfigQuery) return this.transformPolled(value, metadata);
+    if (metadata.metatype !== EditDraftDto || !isRecord(value)) return this.transformBounded(value, metadata);
     // Configuration values bypass class-transformer, which drops keys such as `constructor` and `toString`. The
     // config model validates them.
-    const { set, ...rest } = value;
-    return Object.assign((await this.transformBounded(rest, metadata)) as EditDraftDto, { set });
+    const { values = [], others = [] } = Object.groupBy(Object.entries(value), ([field, content]) =>
+      valueFields.has(field) && isRecord(content) ? 'values' : 'others',
+    );
+    const edit = (await this.transformBounded(Object.fromEntries(others), metadata)) as EditDraftDto;
+    return Object.assign(edit, Object.fromEntries(values));
+  }
+
+  private async transformPolled(value: unknown, metadata: ArgumentMetadata): Promise<object> {
+    const text = JSON.stringify(value);
+    const known = this.polledQueries.get(text);
+    if (known !== undefined) return known;
+    const query = Object.freeze((await super.transform(value, metadata)) as object);
+    this.polledQueries.set(text, query);
+    return query;
   }
 
   private async transformBounded(value: unknown, metadata: ArgumentMetadata): Promise<unknown> {

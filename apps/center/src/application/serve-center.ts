@@ -16,7 +16,7 @@ import { createCenterApplication } from './center-application.js';
 import { serveConsole } from './console-files.js';
 import { checkHostNames } from './host-check.js';
 import { CenterMetrics } from './metrics/center-metrics.js';
-import { type CenterSample, renderSamples } from './metrics/metric-catalogue.js';
+import { type CenterSample } from './metrics/metric-catalogue.js';
 
 /** The address of the config center, and its store. */
 export interface CenterServing extends CenterOptions {
@@ -114,8 +114,8 @@ function serveMetrics(app: NestFastifyApplication): CenterMetrics {
     .getHttpServer()
     .prependListener('request', (request, response) => metrics.countRequest(request, response));
   const server = app.getHttpAdapter().getInstance();
-  server.get('/metrics', (_request, reply) =>
-    reply.type('text/plain; version=0.0.4; charset=utf-8').send(renderSamples(metrics.samples())),
+  server.get('/metrics', async (_request, reply) =>
+    reply.type('text/plain; version=0.0.4; charset=utf-8').send(await metrics.render()),
   );
   return metrics;
 }

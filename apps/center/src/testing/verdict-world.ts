@@ -63,7 +63,7 @@ export class VerdictWorld {
       start: isStarting ? ({ up: 'manual' } as const) : {},
       [internal]: {
         script,
-        ...(isPreload && { isPreload }),
+        ...(isPreload && { role: 'preload' }),
         ...(work && { requests: requestSourceOf(counter, clock, instanceId) }),
       },
     };

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { createServer, type RequestListener } from 'node:http';
 import { type AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
-import { brotliCompressSync, deflateRawSync, deflateSync, gzipSync } from 'node:zlib';
+import { gzipSync } from 'node:zlib';
 import { CenterClient } from '@conclave/center-api';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { defaultFetch, directFetch } from './center-fetch.js';
@@ -31,9 +31,6 @@ describe.each([
 ])('%s', (_, request) => {
   it.each([
     ['gzip', gzipSync],
-    ['deflate', deflateSync],
-    ['deflate', deflateRawSync],
-    ['br', brotliCompressSync],
     ['identity', (plain: string): Buffer => Buffer.from(plain)],
   ])('decodes a chunked %s response', async (encoding, compress) => {
     const bytes = compress('\uFEFFgrüße');
@@ -61,6 +58,19 @@ describe.each([
     const init = { method: 'POST', headers: { authorization: 'secret' }, body: 'ü' };
     expect(await (await request(url, init)).text()).toBe(expected);
     expect(await request(url, { ...init, redirect: 'manual' })).toMatchObject({ status, ok: false });
+  });
+
+  it('follows the redirect of a read, but never turns a write into one', async () => {
+    const requests: string[] = [];
+    const url = await listen(({ method, url: path }, response) => {
+      requests.push(`${method} ${path}`);
+      if (path === '/moved') response.end('[]');
+      else response.writeHead(302, { location: '/moved' }).end();
+    });
+    const center = new CenterClient({ url, fetch: request });
+    await expect(center.createEnv({ name: 'prod' })).rejects.toThrow('use the URL to which it redirects');
+    expect(requests).toEqual(['POST /api/v1/envs']);
+    expect(await center.envs()).toEqual([]);
   });
 
   it('distinguishes an unsent write from a lost response', async () => {

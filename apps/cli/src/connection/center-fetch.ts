@@ -5,8 +5,7 @@ import { type TlsMaterial } from './tls.js';
 
 type CenterResponse = Pick<Response, 'ok' | 'status' | 'text'>;
 
-const redirectStatuses: readonly number[] = [301, 302, 303, 307, 308];
-const defaultHeaders = { accept: '*/*', 'accept-encoding': 'gzip, deflate', 'user-agent': 'node' };
+const defaultHeaders = { accept: '*/*', 'accept-encoding': 'gzip', 'user-agent': 'node' };
 
 /** Connects with these certificates. It uses no proxy and follows no redirect. */
 export function directFetch(tls: TlsMaterial, limits?: RequestLimits): typeof fetch {
@@ -19,14 +18,13 @@ export function defaultFetch(globals: object = globalThis): typeof fetch {
   if (isFetchConfigured(globals)) return fetch;
   const requester = new HttpRequester({});
   return asFetch(async (address, init) => {
-    const url = parseUrl(address);
-    const response = await requester.send(url, requestOf(init));
-    const location = response.headers['location']?.[0];
-    if (init.redirect === 'manual' || location === undefined || !redirectStatuses.includes(response.status))
-      return responseOf(response);
-    const target = new URL(location, url);
-    if (!/^https?:$/.test(target.protocol)) throw new Error('the redirect is not to an HTTP URL');
-    return fetch(target, redirected(init, response.status, target.origin === url.origin));
+    const follows = init.redirect !== 'manual';
+    // `CenterClient` lets a write follow redirects only after it has received one.
+    if (follows && init.method !== undefined) return fetch(address, init);
+    const response = await requester.send(parseUrl(address), requestOf(init));
+    return follows && response.headers['location'] !== undefined
+      ? fetch(address, init)
+      : responseOf(response);
   });
 }
 
@@ -61,16 +59,6 @@ function requestOf({ method = 'GET', headers, body, signal }: RequestInit): Http
   };
 }
 
-/** The request that follows a redirect, according to the Fetch standard. */
-function redirected(init: RequestInit, status: number, isSameOrigin: boolean): RequestInit {
-  const headers = new Headers(init.headers);
-  if (!isSameOrigin) headers.delete('authorization');
-  const becomesGet = status === 303 || (status <= 302 && init.method === 'POST');
-  if (!becomesGet) return { ...init, headers };
-  headers.delete('content-type');
-  return { ...init, headers, method: 'GET', body: null };
-}
-
 function responseOf(response: HttpResponse): CenterResponse {
   const { status } = response;
   return {
@@ -80,16 +68,7 @@ function responseOf(response: HttpResponse): CenterResponse {
   };
 }
 
-/** A reverse proxy may compress a response. Like the built-in `fetch`, this leaves an unknown encoding as it is. */
 function decompress({ headers, body }: HttpResponse): Buffer {
-  const encodings = headers['content-encoding']?.join().toLowerCase().split(',') ?? [];
-  if (encodings.length === 0 || body.length === 0) return body;
-  const zlib = process.getBuiltinModule('node:zlib');
-  return encodings.reduceRight((bytes, encoding) => {
-    if (/^\s*(x-)?gzip\s*$/.test(encoding)) return zlib.gunzipSync(bytes);
-    if (encoding.trim() === 'br') return zlib.brotliDecompressSync(bytes);
-    if (encoding.trim() !== 'deflate') return bytes;
-    // Some servers omit the zlib header, whose low four bits are 8.
-    return (bytes[0]! & 0x0f) === 8 ? zlib.inflateSync(bytes) : zlib.inflateRawSync(bytes);
-  }, body);
+  const isCompressed = /gzip/i.test(headers['content-encoding']?.join() ?? '') && body.length > 0;
+  return isCompressed ? process.getBuiltinModule('node:zlib').gunzipSync(body) : body;
 }

@@ -5,6 +5,7 @@ import {
   type ScheduledJob,
   type ScheduledJobDetail,
 } from '@conclave/center-api';
+import { formatDuration } from '@conclave/config-model';
 import { errorLines } from '../config/base/failures.js';
 import { type ConfigSession } from '../config/base/session.js';
 import { utcTime } from '../config/base/times.js';
@@ -171,7 +172,5 @@ function problemText({ kind, isBlocking }: JobProblem): string {
 
 function durationText(ms: number | undefined): string {
   if (ms === undefined) return '-';
-  if (ms < 1_000) return `${ms}ms`;
-  const seconds = Math.round(ms / 1_000);
-  return ms < 60_000 ? `${(ms / 1_000).toFixed(1)}s` : `${Math.floor(seconds / 60)}m${seconds % 60}s`;
+  return formatDuration(ms < 1_000 ? ms : Math.round(ms / 100) * 100);
 }

@@ -1,4 +1,4 @@
-import { type CreateAppToken, type KeyRight, type NewAppToken } from '@conclave/center-api';
+import { type AppToken, type CreateAppToken, type KeyRight, type NewAppToken } from '@conclave/center-api';
 import { ExistingNames } from '@conclave/center-api/archive';
 import { encodeSegment } from '@conclave/config-model';
 import { requireEnv, suggestFlag } from '../config/base/known-names.js';
@@ -16,18 +16,24 @@ interface CreateFlags extends UrlFlags {
 
 export async function listTokens(session: ConfigSession): Promise<void> {
   const tokens = await session.center.appTokens();
-  const rows = tokens.map(({ name, app, env, clients, needsUpgrade }) => [
-    name,
-    app,
-    env,
-    String(clients),
-    needsUpgrade === true ? 'lacks app scope' : 'current',
+  const rows = tokens.map((token) => [
+    token.name,
+    token.app,
+    token.env,
+    clientsText(token),
+    token.needsUpgrade === true ? 'lacks app scope' : 'current',
   ]);
   session.show(tokens, () => tableLines(['NAME', 'APP', 'ENV', 'CLIENTS', 'STATE'], rows));
   if (!session.isJson && tokens.some(({ needsUpgrade }) => needsUpgrade === true))
     session.terminal.tell(
       "a token that lacks its app scope cannot use the app's locks, elections and services; create a new token with `conclave tokens create`, deploy it, and delete the old one",
     );
+}
+
+/** A token must not look unused if the center cannot see all clients. */
+function clientsText({ clients, isUsageUnknown = false }: AppToken): string {
+  if (!isUsageUnknown) return String(clients);
+  return clients === 0 ? 'unknown' : `${clients}+`;
 }
 
 /** Only the secret goes to standard output, so that a script can capture it. */

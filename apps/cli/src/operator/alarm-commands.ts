@@ -1,7 +1,7 @@
+import { formatBytes } from '@conclave/config-model';
 import { type Command } from 'commander';
 import { tableLines } from '../table.js';
 import { hexId, parseInteger } from './arguments.js';
-import { formatBytes } from './byte-output.js';
 import { type DefineCommand } from './define-command.js';
 import { describeFailure, isSdkError } from './failures.js';
 import { knownMembers, memberAddresses } from './members.js';

@@ -1,6 +1,6 @@
 import { type RangeSelection } from '@conclave/client';
+import { parseDuration, unitMs } from '@conclave/config-model';
 import { type Command, InvalidArgumentError, Option } from 'commander';
-import { parseDuration, unitMs } from '../duration.js';
 import { UsageError } from '../exit-codes.js';
 
 const int64Max = 2n ** 63n - 1n;

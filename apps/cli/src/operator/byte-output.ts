@@ -55,9 +55,3 @@ export class BytePrinter {
     else terminal.write(Buffer.concat([bytes, newline]));
   }
 }
-
-export function formatBytes(count: number | bigint): string {
-  const bytes = Number(count);
-  const power = Math.min(3, Math.floor(Math.log2(Math.max(1, bytes)) / 10));
-  return power === 0 ? `${bytes} B` : `${(bytes / 1024 ** power).toFixed(1)} ${'KMG'.charAt(power - 1)}iB`;
-}

@@ -1,9 +1,9 @@
 import { type MemberInfo } from '@conclave/client';
+import { formatBytes } from '@conclave/config-model';
 import { type Command } from 'commander';
 import { exitCodes } from '../exit-codes.js';
 import { tableLines } from '../table.js';
 import { hexId, parseInteger } from './arguments.js';
-import { formatBytes } from './byte-output.js';
 import { type DefineCommand } from './define-command.js';
 import { mayBeOutage } from './failures.js';
 import { knownMembers, memberAddress, type RespondingEndpoints, respondingEndpoints } from './members.js';

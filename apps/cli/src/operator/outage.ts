@@ -7,7 +7,7 @@ const probeTimeoutMs = 2_000;
 
 /** Members that the command does not know may have a leader, and a recovery would then split the cluster. */
 const quorumRemedy =
-  'start a majority of the members; only if no member has a leader, follow "Recover from quorum loss" in the troubleshooting guide';
+  'start a majority of the members; only if no member has a leader, follow "Recover from quorum loss" in the manual';
 
 /**
  * Explains why reachable members did not serve a request. It uses `/health`, which needs no credentials: a

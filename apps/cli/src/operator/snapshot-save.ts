@@ -1,5 +1,5 @@
+import { formatBytes } from '@conclave/config-model';
 import { type Command } from 'commander';
-import { formatBytes } from './byte-output.js';
 import { type DefineCommand } from './define-command.js';
 import { describeFailure } from './failures.js';
 import { type OperatorSession } from './session.js';

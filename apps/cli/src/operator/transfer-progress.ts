@@ -1,5 +1,5 @@
+import { formatBytes } from '@conclave/config-model';
 import { type InteractiveTerminal } from '../terminal.js';
-import { formatBytes } from './byte-output.js';
 
 const barWidth = 30;
 const redrawMs = 100;

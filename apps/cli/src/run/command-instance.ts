@@ -1,4 +1,4 @@
-import { type ConclaveClient, type DocumentView } from '@conclave/client';
+import { type ConclaveClient, type DocumentView, isConclaveError } from '@conclave/client';
 import {
   type ConfigInternals,
   identityOf,
@@ -6,13 +6,12 @@ import {
   internalsOf,
   startupDocuments,
   stepsOf,
-  isReady,
   noResult,
 } from '@conclave/client/internal';
 import { formatRef, parseRef } from '@conclave/config-model';
 import { basename } from 'node:path';
 import { type Checks } from './checks.js';
-import { hasSucceeded } from './child.js';
+import { type Child, hasSucceeded } from './child.js';
 import { type ConfigFiles } from './config-files.js';
 import { type Diagnostics } from './diagnostics.js';
 import { Installation } from './installation.js';
@@ -24,7 +23,8 @@ import { RestartRecord } from './restart-record.js';
 import { RestartTurns } from './restart-turns.js';
 import { type RunHost } from './run-host.js';
 import { type RunPlan } from './run-plan.js';
-import { untilUp } from './start-watch.js';
+import { type ReportingProcesses, StartSigns } from './start-signs.js';
+import { StartWatch } from './start-watch.js';
 import { type CountingProcesses, Traffic } from './traffic.js';
 import { TurnKeeper } from './turn-keeper.js';
 
@@ -35,7 +35,9 @@ export interface InstanceParts {
   readonly files: ConfigFiles;
   readonly checks: Pick<Checks, 'validate' | 'health'>;
   /** Receives the reports of SDKs in the command. */
-  readonly channel: (CountingProcesses & Pick<InstanceChannel, 'announce' | 'liveVariables'>) | undefined;
+  readonly channel:
+    | (CountingProcesses & ReportingProcesses & Pick<InstanceChannel, 'announce' | 'liveVariables'>)
+    | undefined;
   /** Undefined if no module can join the instance. */
   readonly rejections?: RejectedReleases | undefined;
   readonly diagnostics: Pick<Diagnostics, 'log' | 'remember'>;
@@ -44,6 +46,7 @@ export interface InstanceParts {
 
 /** The longest timer. Checks and restarts have their own limits, and a pending release has none. */
 const validatorTimeoutMs = 2 ** 31 - 1;
+const claimRetryMs = 1_000;
 
 /** Makes a command the application of an SDK client: its validator, its health check and the source of its outcomes. */
 export class CommandInstance {
@@ -52,7 +55,10 @@ export class CommandInstance {
   hasRun = false;
   private readonly follower: ReleaseFollower;
   private readonly turns: RestartGate;
+  private readonly record: RestartRecord;
   private readonly traffic: Traffic;
+  private readonly signs: StartSigns;
+  private readonly starts: StartWatch;
   private readonly internals: ConfigInternals;
   private first: Rendering | undefined;
   private accepted: Documents = new Map();
@@ -76,8 +82,12 @@ export class CommandInstance {
     this.installation = installation;
     this.internals = internalsOf(client.config)!;
     this.traffic = new Traffic(plan.restarts ? channel : undefined, host.wait);
+    this.signs = new StartSigns(channel, plan.healthChecks.length > 0);
+    this.starts = new StartWatch({ ...host, signs: this.signs, presumedMs: plan.presumedUpMs });
+    this.internals.outcomes.lateStart = () => this.starts.lateReason;
+    this.record = new RestartRecord(client, plan, host.now, () => this.signs.expectation);
     this.turns = new RestartGate({
-      record: new RestartRecord(client, plan, host.now),
+      record: this.record,
       turns: new RestartTurns({
         ...host,
         mutex: client.locks.mutex(lockName),
@@ -90,7 +100,8 @@ export class CommandInstance {
     this.follower = new ReleaseFollower({
       ...{ plan, installation, checks, log, turns: this.turns, wait: host.wait },
       keeper: new TurnKeeper({ traffic: this.traffic, wait: host.wait, log }),
-      awaitUp: (rendering, signal) => this.awaitUp(rendering, signal),
+      awaitUp: (rendering, signal, onLate) => this.awaitUp(rendering, signal, onLate),
+      isLate: () => this.starts.isLate,
       onRestart: (state) => this.onRestart(state),
     });
   }
@@ -167,6 +178,7 @@ export class CommandInstance {
   private onLaunch({ views = [] }: Rendering): void {
     const { plan, channel } = this.parts;
     this.traffic.reset();
+    this.starts.reset();
     // A file follows later releases, so only variables belong to a launch.
     if (plan.variables === undefined || !plan.exportsVariables) return;
     const documents = plan.namespaces.map((name, at) => [name, startupDocuments(views[at])] as const);
@@ -177,7 +189,10 @@ export class CommandInstance {
   private onRestart(state: 'in-progress' | 'failed' | undefined): void {
     const { plan, channel } = this.parts;
     this.internals.outcomes.restart = state;
-    if (state === 'in-progress') channel?.announce({ fallback: undefined });
+    if (state === 'in-progress') {
+      this.signs.remember();
+      channel?.announce({ fallback: undefined });
+    }
     if (state !== 'failed') return;
     const values = plan.namespaces.map(
       (name) => [name, [...(this.viewOf(this.accepted, name)?.values ?? [])]] as const,
@@ -240,25 +255,55 @@ export class CommandInstance {
     return { ...render(plan, views), views, live: channel?.liveVariables ?? [] };
   }
 
-  private awaitUp(rendering: Rendering, signal: AbortSignal): Promise<string | undefined> {
-    const { plan, channel, host } = this.parts;
-    const { healthChecks, presumedUpMs: presumedMs } = plan;
-    const elapsedMs = host.now() - this.installation.changedAt;
-    const check = healthChecks.length === 0 ? undefined : () => this.checkHealth(rendering);
-    const modules = (): readonly boolean[] => channel?.all.map(isReady) ?? [];
-    return untilUp({ ...host, elapsedMs, presumedMs, health: check, modules }, signal);
+  /** The instance's report shows a late start, so it is written again when that begins and ends. */
+  private async awaitUp(
+    rendering: Rendering,
+    signal: AbortSignal,
+    onLate?: () => void,
+  ): Promise<string | undefined> {
+    const health = this.parts.plan.healthChecks.length === 0 ? undefined : () => this.checkHealth(rendering);
+    const { outcomes } = this.internals;
+    const noteLate = (): void => {
+      outcomes.changed();
+      onLate?.();
+    };
+    const startedAt = this.installation.changedAt;
+    const problem = await this.starts.untilUp({ startedAt, health, onLate: noteLate }, signal);
+    outcomes.changed();
+    return problem;
   }
 
   /** A first start is accepted after `--settle`, because it has nothing to return to. It counts once it is up. */
   private async confirmFirstStart(): Promise<void> {
-    const { plan, host } = this.parts;
+    const { plan, channel, host } = this.parts;
     const { child, rendering, failure } = await this.installation.firstStart;
-    if ((await failure) !== undefined) return;
-    if ((await this.awaitUp(rendering, child.exited)) !== undefined || !child.isRunning) return;
+    const mayInherit = plan.restarts && channel !== undefined && plan.healthChecks.length === 0;
+    const adopted = mayInherit ? this.adoptExpectation(child, rendering) : undefined;
+    const isUp = async (): Promise<boolean> =>
+      (await this.awaitUp(rendering, child.exited)) === undefined && child.isRunning;
+    if ((await failure) !== undefined || !(await isUp())) return;
+    // The command runs during an outage, but time alone cannot show that it is up until the claim is known.
+    if (this.signs.progress !== 'up') await adopted;
+    if (!child.isRunning || (this.signs.isStarting && !(await isUp()))) return;
     // The SDK processes the verdict first.
     await host.wait(0);
     this.noteRun();
     if (plan.isService) this.internals.outcomes.started();
     if (plan.restarts) await this.turns.report(rendering.id, 'started');
+  }
+
+  /** A probe can kill an instance whose restart hangs. Its replacement hangs too, and must not confirm the release. */
+  private async adoptExpectation(child: Child, { id }: Rendering): Promise<void> {
+    while (child.isRunning) {
+      try {
+        const expectation = await this.record.claimedExpectation(id);
+        if (child.isRunning) this.signs.adopt(expectation);
+        return;
+      } catch (error) {
+        // An instance that may not read claims cannot confirm a release for the others either.
+        if (isConclaveError(error) && error.reason === 'PermissionDenied') return;
+        await this.parts.host.wait(claimRetryMs, child.exited).catch(() => undefined);
+      }
+    }
   }
 }

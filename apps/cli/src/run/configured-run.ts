@@ -96,11 +96,13 @@ export class ConfiguredRun {
       countRequests: false,
       restartsApplication: this.plan.restarts,
       [internal]: {
-        ...(this.channel && { members: this.channel }),
-        variables: this.onlyVariables(),
-        restartRules: this.restartRules(),
         process: thisProcess(`run-${basename(this.plan.command[0])}`),
-        hasRun: () => this.instance?.hasRun === true,
+        command: {
+          members: this.channel,
+          variables: this.onlyVariables(),
+          restartRules: this.restartRules(),
+          hasRun: () => this.instance?.hasRun === true,
+        },
       },
     };
     return { scope: 'app', onWarning, config };
@@ -118,6 +120,12 @@ export class ConfiguredRun {
       paths: restarts && files.length > 0 ? ['*'] : [],
       variables: exportsVariables ? variables : undefined,
     };
+  }
+
+  /** With `--signal`, a changed file causes a reload instead. */
+  private restartsFor(): RestartRules | undefined {
+    const { restarts, signal } = this.plan;
+    return restarts ? { ...this.restartRules(), ...(signal !== undefined && { paths: [] }) } : undefined;
   }
 
   private identity(): Pick<SharedInstance, 'app' | 'env' | 'instanceId' | 'labels' | 'build'> {
@@ -146,7 +154,7 @@ export class ConfiguredRun {
     const rejoinMs = this.plan.graceMs + this.plan.settleMs + marginMs;
     const dropped = (): void =>
       this.log(
-        `warning: a ConclaveModule in the command has not reconnected within ${rejoinMs} ms, so the instance reports without it; if the command needs longer to start, increase --settle`,
+        `warning: a client in the command has not reconnected within ${rejoinMs} ms, so the instance reports without it; if the command needs longer to start, increase --settle`,
       );
     const isRestarting = (): boolean => this.instance?.installation.isChanging === true;
     try {
@@ -173,11 +181,13 @@ export class ConfiguredRun {
       namespaces: plan.namespaces,
       variables: this.onlyVariables(),
       restartRules: this.restartRules(),
+      restartsFor: this.restartsFor(),
       socket: channel.socket,
       counterSocket: channel.counterSocket,
       cacheDir: this.flags.cacheDir && resolve(this.flags.cacheDir),
       // A candidate is checked after the change before it has settled.
       decisionMs: plan.graceMs + plan.presumedUpMs + plan.checkTimeoutMs + marginMs,
+      readsAssumesUp: true,
     };
     return { ...plan, credentials: { ...plan.credentials, [instanceVariable]: JSON.stringify(shared) } };
   }

@@ -67,6 +67,7 @@ function startFollower(path: string) {
     wait: host.wait,
     checks: { validate: () => Promise.resolve([]) },
     awaitUp: () => Promise.resolve(undefined),
+    isLate: () => false,
     onRestart: ignore,
   });
   return { conclave, follower, logged };

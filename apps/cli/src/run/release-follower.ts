@@ -17,7 +17,13 @@ export interface FollowerContext {
   readonly turns: RestartGate;
   readonly keeper: TurnKeeper;
   /** Resolves to undefined when the application is up with this configuration, and otherwise to the reason. */
-  readonly awaitUp: (rendering: Rendering, signal: AbortSignal) => Promise<string | undefined>;
+  readonly awaitUp: (
+    rendering: Rendering,
+    signal: AbortSignal,
+    onLate?: () => void,
+  ) => Promise<string | undefined>;
+  /** True while the command is known to be starting, and takes much longer than usual. */
+  readonly isLate: () => boolean;
   readonly onRestart: (state: 'in-progress' | 'failed' | undefined) => void;
   readonly log: (message: string) => void;
 }
@@ -205,9 +211,9 @@ export class ReleaseFollower {
 
   /** For a release with which another instance has failed, it resolves to false if this one must recover, or never. */
   private async takeTurn(candidate: Rendering, signal: AbortSignal): Promise<boolean> {
-    const { installation, turns, keeper, awaitUp, log } = this.context;
+    const { installation, turns, keeper, awaitUp, isLate, log } = this.context;
     log(`restarting for ${candidate.label} when it is this instance's turn`);
-    const turn = await turns.take(candidate.id, signal, keeper.retain());
+    const turn = await turns.take(candidate.id, signal, keeper.retain(), isLate());
     if (turn !== undefined) {
       await keeper.begin(turn);
       return true;
@@ -226,12 +232,19 @@ export class ReleaseFollower {
 
   /** Restarts the command, and tells the center and the other instances the result. */
   private async restart(candidate: Rendering, step: 'start' | 'restart' | 'resume'): Promise<Verdict> {
-    const { installation, turns, awaitUp, onRestart } = this.context;
+    const { installation, turns, awaitUp, onRestart, log } = this.context;
     const { signal: replaced } = (this.replaced = new AbortController());
+    const decided = new AbortController();
+    const onLate = (): void => {
+      log(
+        `the command is still starting with ${candidate.label}; if it hangs, roll back or release corrected values`,
+      );
+      turns.holdBack(candidate.id, decided.signal);
+    };
     let state: 'failed' | undefined;
     onRestart('in-progress');
     try {
-      const isUp: AwaitUp = (ended) => awaitUp(candidate, AbortSignal.any([ended, replaced]));
+      const isUp: AwaitUp = (ended) => awaitUp(candidate, AbortSignal.any([ended, replaced]), onLate);
       if (step === 'resume') installation.resume(isUp);
       else await installation.install(candidate, step, isUp);
       const verdict = await this.verdictOn(candidate);
@@ -243,6 +256,7 @@ export class ReleaseFollower {
       void turns.report(candidate.id, state ?? 'confirmed');
       return verdict;
     } finally {
+      decided.abort();
       onRestart(state);
     }
   }

@@ -5,7 +5,9 @@ import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { RestartGate } from './restart-gate.js';
 import { RestartRecord } from './restart-record.js';
 import { RestartTurns } from './restart-turns.js';
-import { type StartSigns, untilUp } from './start-watch.js';
+import { type RunHost } from './run-host.js';
+import { type StartProgress } from './start-signs.js';
+import { StartWatch, type WatchedStart } from './start-watch.js';
 
 let conclave: FakeConclave;
 let restarted: string[];
@@ -28,7 +30,11 @@ async function instance(
 ) {
   const client = conclave.client();
   let elapsedMs = 0;
-  const record = new RestartRecord(client, { env: 'prod', app: 'shop' }, () => now() + elapsedMs);
+  const record = new RestartRecord(
+    client,
+    { env: 'prod', app: 'shop', command: ['server'] },
+    () => now() + elapsedMs,
+  );
   elapsedMs = uptimeMs;
   if (isDenied) record.state$ = () => throwError(() => new Error('permission denied'));
   const turns = new RestartTurns({
@@ -140,23 +146,46 @@ describe('restarts for one release', () => {
 const healthyFrom = (ms: number) => () =>
   Promise.resolve({ healthy: now() >= ms, reason: '--health exited with 1' });
 
-it.each<[string, Partial<StartSigns>, number, string | undefined]>([
+interface Start {
+  readonly health?: WatchedStart['health'];
+  readonly progress?: () => StartProgress;
+}
+
+it.each<[string, Start, number, string | undefined]>([
   ['the default of --settle', {}, 30, undefined],
-  ['--health', { health: healthyFrom(20_000), modules: () => [true] }, 20, undefined],
+  ['--health', { health: healthyFrom(20_000), progress: () => 'up' }, 20, undefined],
   [
     'three failed checks after that time',
     { health: healthyFrom(90_000) },
     34,
     'not up after 35000 ms: --health exited with 1',
   ],
-  ['every module', { modules: () => [true, now() >= 90_000] }, 90, undefined],
-  ['a module, but not for ever', { modules: () => [false] }, 330, 'had not started 5 minutes after --settle'],
-])('a start waits for %s', async (_, signs, seconds, problem) => {
-  const defaults = { elapsedMs: 5_000, presumedMs: 35_000, health: undefined, modules: () => [], now, wait };
-  const result = untilUp({ ...defaults, ...signs }, new AbortController().signal).then((each) => [
-    now(),
-    each,
-  ]);
+  [
+    'a module, although --health has passed',
+    { health: healthyFrom(0), progress: () => (now() >= 90_000 ? 'up' : 'unmarked') },
+    90,
+    undefined,
+  ],
+  [
+    'a module, but not for ever',
+    { progress: () => 'unmarked' },
+    330,
+    'had not started 5 minutes after --settle',
+  ],
+])('a start waits for %s', async (_, { health, progress = () => 'unknown' }, seconds, problem) => {
+  const signs = {
+    get progress() {
+      return progress();
+    },
+    get isStarting() {
+      return progress() === 'unmarked';
+    },
+    hasStarted: false,
+  };
+  const watch = new StartWatch({ signs, presumedMs: 35_000, now, wait: wait as RunHost['wait'] });
+  const result = watch
+    .untilUp({ startedAt: -5_000, health }, new AbortController().signal)
+    .then((each) => [now(), each]);
   await conclave.advance('6m');
   expect(await result).toEqual([seconds * 1_000, problem && expect.stringContaining(problem)]);
 });

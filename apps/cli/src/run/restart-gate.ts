@@ -1,11 +1,11 @@
 import { isConclaveError } from '@conclave/client';
 import { type RestartRecord, type RestartState } from './restart-record.js';
-import { type RestartTurns, type Turn } from './restart-turns.js';
+import { type RestartTurns, type Turn, withoutLock } from './restart-turns.js';
 
 export interface GateContext {
   readonly record: Pick<
     RestartRecord,
-    'state$' | 'tryFirst' | 'takeOver' | 'takeOverEarlier' | 'report' | 'reportStart'
+    'state$' | 'tryFirst' | 'takeOver' | 'takeOverEarlier' | 'reopen' | 'report' | 'reportStart'
   >;
   readonly turns: Pick<RestartTurns, 'take' | 'reset'>;
   /** False with an explicit `--stagger`, which is the longest wait whatever the other instances do. */
@@ -36,16 +36,21 @@ const notes: Readonly<Partial<Record<RestartState, string>>> = {
 
 /** Lets one instance restart for a release first. The others follow after its success, and none after any failure. */
 export class RestartGate {
+  /** A report waits for it, because a claim that arrived later would replace the confirmation. */
+  private reopening: Promise<void> = Promise.resolve();
+
   constructor(private readonly context: GateContext) {}
 
   /**
    * Resolves to undefined when an instance has failed with the release. Rejects only when the signal aborts.
    *
    * @param held the turn of an earlier restart that is not up. This instance may be down already, so it tries first.
+   * @param isDown true if the command is known to be down. It then tries first even without the lock.
    */
-  async take(release: string, signal: AbortSignal, held?: Turn): Promise<Turn | undefined> {
+  async take(release: string, signal: AbortSignal, held?: Turn, isDown = false): Promise<Turn | undefined> {
     const { record, turns, awaitsConfirmation, log } = this.context;
-    if (!awaitsConfirmation) return held ?? turns.take(signal);
+    const ownTurn = isDown ? withoutLock : undefined;
+    if (!awaitsConfirmation) return held ?? ownTurn ?? turns.take(signal);
     let state: Attempt['state'] = 'unknown';
     let changed = new AbortController();
     const update = (next: typeof state): void => {
@@ -63,7 +68,7 @@ export class RestartGate {
     try {
       for (; (state as string) !== 'failed'; signal.throwIfAborted()) {
         changed = new AbortController();
-        const step = { release, state, deny, held: keptIfExclusive(held) };
+        const step = { release, state, deny, held: keptIfExclusive(held) ?? ownTurn };
         const turn = await this.attempt(step, AbortSignal.any([signal, changed.signal]));
         if (turn !== undefined && (state as string) !== 'failed') return turn;
         turn?.end();
@@ -75,6 +80,20 @@ export class RestartGate {
     }
   }
 
+  /** Makes the instances that have not restarted for the release wait, until the result of this restart is reported. */
+  holdBack(release: string, ended: AbortSignal): void {
+    const { record, awaitsConfirmation } = this.context;
+    if (!awaitsConfirmation || ended.aborted) return;
+    // An instance that was restarting at the same time can confirm the release again. `take` has warned of any error.
+    const subscription = record.state$(release).subscribe({
+      next: (state) => {
+        if (state === 'confirmed') this.reopening = this.reopening.then(() => this.reopen(release, ended));
+      },
+      error: () => undefined,
+    });
+    ended.addEventListener('abort', () => subscription.unsubscribe());
+  }
+
   /** Call when no restart is due any more. */
   reset(): void {
     this.context.turns.reset();
@@ -83,12 +102,26 @@ export class RestartGate {
   /** `started`: the first start of the command has succeeded. Never rejects. */
   async report(release: string, result: 'confirmed' | 'failed' | 'started'): Promise<void> {
     const { record, wait } = this.context;
+    await this.reopening;
     for (let attempt = 1; ; attempt += 1) {
       try {
         return await (result === 'started' ? record.reportStart(release) : record.report(release, result));
       } catch (error) {
         if (!isTemporary(error) || attempt === reportAttempts) return this.warnUnreported(result, error);
         await wait(retryMs * attempt, never);
+      }
+    }
+  }
+
+  /** Never rejects. */
+  private async reopen(release: string, ended: AbortSignal): Promise<void> {
+    const { record, wait } = this.context;
+    while (!ended.aborted) {
+      try {
+        return await record.reopen(release);
+      } catch (error) {
+        if (!isTemporary(error)) return;
+        await wait(retryMs, ended).catch(() => undefined);
       }
     }
   }

@@ -24,7 +24,7 @@ export interface Turn {
 }
 
 const ignore = (): undefined => undefined;
-const withoutLock: Turn = { isExclusive: () => false, pauseLimits: () => ignore, end: ignore };
+export const withoutLock: Turn = { isExclusive: () => false, pauseLimits: () => ignore, end: ignore };
 
 /** A paused limit that has almost passed is checked this often. */
 const pausedCheckMs = 1_000;

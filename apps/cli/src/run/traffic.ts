@@ -4,6 +4,7 @@ import {
   decodeVerdict,
   encodeCheck,
   firstLatencyBucket,
+  requestOutcomes,
   type RequestPeriod,
   type RequestSample,
   requestsCapability,
@@ -18,6 +19,8 @@ type CountingProcess = CountingProcesses['counters'][number];
 /** A process that takes longer to send its counts is treated as down. */
 const responseMs = 2_000;
 const pollMs = 250;
+/** A smaller rise in the fraction of server errors is too little to delay a restart. */
+const errorMargin = 0.05;
 
 /**
  * Finds out whether clients reach the command, from the HTTP requests that an SDK in it counts. The SDK leaves out the
@@ -28,6 +31,8 @@ export class Traffic {
   private readonly totals = new Map<string, number>();
   private hasSeenClient = false;
   private runningProbes = 0;
+  /** The fraction of server errors before the restart. */
+  private earlierErrors = 0;
 
   constructor(
     private readonly processes: CountingProcesses | undefined,
@@ -40,9 +45,15 @@ export class Traffic {
     this.hasSeenClient = false;
   }
 
-  /** True if the running command has served a client, and its baseline of 5 minutes has requests. */
+  /** True if the running command has served a client, and its baseline of 5 minutes has requests. Call it before a restart. */
   async isRecent(): Promise<boolean> {
     const [baselines] = await Promise.all([this.sample('recent'), this.observe()]);
+    // An incident may have begun only seconds ago, and its hotfix must not wait.
+    const periods = [
+      baselines.flatMap(({ routes }) => routes),
+      baselines.flatMap(({ latest = [] }) => latest),
+    ];
+    this.earlierErrors = Math.max(...periods.map(errorFractionIn));
     return this.hasSeenClient && baselines.some((baseline) => requestsIn(baseline) > 0);
   }
 
@@ -55,6 +66,12 @@ export class Traffic {
       await this.wait(pollMs, signal);
       await this.observe();
     }
+  }
+
+  /** True if clearly more requests have failed since the command's start than before its restart. */
+  async isWorse(): Promise<boolean> {
+    const routes = (await this.sample('totals')).flatMap((sample) => sample.routes);
+    return errorFractionIn(routes) > 2 * this.earlierErrors + errorMargin;
   }
 
   /** Runs a health check, which can request any path. It does not wait for the counts. */
@@ -118,7 +135,14 @@ function countsRequests(member: CountingProcesses['all'][number]): boolean {
 }
 
 /** A failed request also shows that clients reach the command. */
-function requestsIn({ routes }: RequestSample): number {
+function requestsIn({ routes }: Pick<RequestSample, 'routes'>): number {
   const outcomes = routes.flatMap(([, counts]) => counts.slice(0, firstLatencyBucket));
   return outcomes.reduce((sum, count) => sum + count, 0);
+}
+
+/** Only server errors count, because the config center does not roll back for a 4xx or 503 response. */
+function errorFractionIn(routes: RequestSample['routes']): number {
+  const errors = routes.reduce((sum, [, counts]) => sum + (counts[requestOutcomes.serverError] ?? 0), 0);
+  const requests = requestsIn({ routes });
+  return requests === 0 ? 0 : errors / requests;
 }

@@ -85,6 +85,26 @@ describe('an instance that had traffic', () => {
   });
 });
 
+describe('an instance whose requests fail after its restart', () => {
+  it('keeps its turn until the rollback, for which no other instance restarts', async () => {
+    const fleet = await fleetOf(3);
+    await fleet.release('errors');
+    await fleet.conclave.advance('60s');
+    expect(fleet.startSeconds).toEqual([0]);
+    expect(await restartsOf(fleet, 'first')).toEqual([0]);
+  });
+
+  it('keeps it for at most a minute more, because the errors may be intended', async () => {
+    expect(await restartsOf(await fleetOf(2), 'errors')).toEqual([0, 70]);
+  });
+
+  it('passes it on if they were already failing', async () => {
+    const fleet = await fleetOf(2);
+    await restartsOf(fleet, 'errors');
+    expect(await restartsOf(fleet, 'errors-too')).toEqual([0, 10]);
+  });
+});
+
 describe('the next instance', () => {
   /** The second instance has traffic, so its turn shows that the fleet does wait. */
   async function turnSeconds(options: PodOptions, prepare?: (fleet: FakeFleet) => unknown) {

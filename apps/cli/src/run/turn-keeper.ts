@@ -1,20 +1,24 @@
+import { defaultVerdictBakeMs } from '@conclave/center-api';
 import { type AwaitUp } from './installation.js';
 import { type Turn } from './restart-turns.js';
 import { type RunHost } from './run-host.js';
 import { type Traffic } from './traffic.js';
 
 export interface KeeperContext {
-  readonly traffic: Pick<Traffic, 'isRecent' | 'untilRequest'>;
+  readonly traffic: Pick<Traffic, 'isRecent' | 'untilRequest' | 'isWorse'>;
   readonly wait: RunHost['wait'];
   readonly log: (message: string) => void;
 }
 
 /** By default, nginx avoids a server for 10 s after a failed connection. */
 const trafficLimitMs = 15_000;
+/** The time that the config center gets to roll back a release whose requests fail. It is the default bake. */
+const failingLimitMs = defaultVerdictBakeMs;
+const failingIntervalMs = 1_000;
 
 /**
  * Holds this instance's restart turn. A load balancer avoids a restarted instance for a while, so an instance that had
- * traffic keeps the turn until traffic returns.
+ * traffic keeps the turn until traffic returns. It keeps it longer if that traffic fails, so that a rollback comes first.
  */
 export class TurnKeeper {
   private turn: Turn | undefined;
@@ -56,20 +60,44 @@ export class TurnKeeper {
     exited: AbortSignal,
     awaitUp: AwaitUp | undefined,
   ): Promise<void> {
-    const { traffic } = this.context;
     const waiting = (this.waiting = new AbortController());
     const signal = AbortSignal.any([waiting.signal, exited]);
     const resumeLimits = turn.pauseLimits();
     try {
-      await Promise.race([traffic.untilRequest(signal), this.untilLimit(signal, awaitUp)]);
+      await this.untilTraffic(signal, awaitUp);
+      await this.whileFailing(signal);
       signal.throwIfAborted();
       this.release();
     } catch {
       // Another restart is due, or the command has exited.
     } finally {
       resumeLimits();
-      waiting.abort();
       if (this.waiting === waiting) this.waiting = undefined;
+    }
+  }
+
+  private async untilTraffic(cancelled: AbortSignal, awaitUp: AwaitUp | undefined): Promise<void> {
+    const done = new AbortController();
+    const signal = AbortSignal.any([cancelled, done.signal]);
+    try {
+      await Promise.race([this.context.traffic.untilRequest(signal), this.untilLimit(signal, awaitUp)]);
+    } finally {
+      done.abort();
+    }
+  }
+
+  private async whileFailing(signal: AbortSignal): Promise<void> {
+    const { traffic, wait, log } = this.context;
+    for (
+      let waitedMs = 0;
+      waitedMs < failingLimitMs && (await traffic.isWorse());
+      waitedMs += failingIntervalMs
+    ) {
+      if (waitedMs === 0)
+        log(
+          `more requests fail than before the restart; the next instance waits for up to ${failingLimitMs / 1_000} s`,
+        );
+      await wait(failingIntervalMs, signal);
     }
   }
 

@@ -1,6 +1,6 @@
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
-import { read } from '../center.js';
+import { read } from '../data/center.js';
 
 interface Connection {
   readonly isLost: boolean;

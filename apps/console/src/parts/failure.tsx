@@ -1,3 +1,6 @@
+import { CenterError } from '@conclave/center-api';
+import { Link } from '@tanstack/react-router';
+import { type ReactNode } from 'react';
 import { chineseError, chineseReason } from '../texts/center-errors.js';
 import { type Language, useTexts } from '../texts/texts.js';
 import { useShownError } from './shown-errors.js';
@@ -7,23 +10,31 @@ interface FailureProps {
   /** Names what has failed, on a page that otherwise works. */
   readonly title?: string;
   readonly retry?: () => void;
+  /** Further buttons. */
+  readonly children?: ReactNode;
 }
 
 /** Shows an error with the message of the config center, which includes the remedy. */
-export function Failure({ error, title, retry }: FailureProps) {
+export function Failure({ error, title, retry, children }: FailureProps) {
   const { say } = useTexts();
   if (error === null || error === undefined) return null;
   return (
-    <div className="notice bad row" role="alert">
+    <div className="notice bad row question" role="alert">
       <span className="grow">
         {title !== undefined && <strong>{title} </strong>}
         <ErrorText error={error} />
       </span>
-      {retry !== undefined && (
+      {isDeleted(error) && (
+        <Link to="/-/deleted" className="button">
+          {say('showDeleted')}
+        </Link>
+      )}
+      {retry !== undefined && !isDeleted(error) && (
         <button type="button" className="button" onClick={retry}>
           {say('tryAgain')}
         </button>
       )}
+      {children}
     </div>
   );
 }
@@ -36,7 +47,13 @@ export function ErrorText({ error }: { readonly error: unknown }): string {
 
 export function errorText(error: unknown, language: Language): string {
   if (!(error instanceof Error)) return String(error ?? '');
-  return language === 'zh' ? chineseError(error) : error.message;
+  if (language === 'zh') return chineseError(error);
+  // The page of deleted items does what the message's CLI commands do.
+  return isDeleted(error) ? error.message.replace(/; [^;]*run: conclave [^;]*/g, '') : error.message;
+}
+
+function isDeleted(error: unknown): boolean {
+  return error instanceof CenterError && error.reason === 'deleted';
 }
 
 /** Translates a reason that the center has put into a response. */

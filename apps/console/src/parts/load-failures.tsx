@@ -1,13 +1,14 @@
 import { CenterError, failureStatus } from '@conclave/center-api';
 import { notifyManager, type Query } from '@tanstack/react-query';
 import { type ReactElement, useSyncExternalStore } from 'react';
-import { queries } from '../center.js';
+import { queries } from '../data/center.js';
+import { isOutage } from '../data/freshness.js';
 import { useTexts } from '../texts/texts.js';
 import { useConnection } from './connection.js';
 import { errorText } from './failure.js';
 import { isShownError, subscribeToShownErrors } from './shown-errors.js';
 
-/** Reports the failed requests whose error no component displays. Their lists would otherwise look empty. */
+/** Reports the failed requests whose error no component displays. Their lists would otherwise look empty or current. */
 export function LoadFailures(): ReactElement | null {
   const error = useSyncExternalStore(subscribe, firstUnreportedError);
   return error === undefined ? null : <Notice error={error} />;
@@ -51,6 +52,8 @@ function firstUnreportedError(): Error | undefined {
 /** A response such as "forbidden" or "not found" is a result, which pages expect for some users and names. */
 function isUnreported(query: Query): boolean {
   const { data, error } = query.state;
-  if (data !== undefined || error === null || !query.isActive() || isShownError(error)) return false;
+  if (error === null || !query.isActive() || isShownError(error)) return false;
+  // The last response stays during an outage, and the query retries by itself.
+  if (data !== undefined && isOutage(error)) return false;
   return !(error instanceof CenterError) || failureStatus[error.code] >= 500;
 }

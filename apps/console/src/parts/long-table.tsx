@@ -14,6 +14,7 @@ export function LongTable<Row>({
   chosen,
   open,
   head,
+  isStacked = false,
   children,
 }: {
   readonly rows: readonly Row[];
@@ -23,6 +24,8 @@ export function LongTable<Row>({
   readonly open: (row: Row) => void;
   /** The cells of the head. */
   readonly head: ReactNode;
+  /** True shows one cell per line on a phone. */
+  readonly isStacked?: boolean;
   /** Returns the cells of a row. */
   readonly children: (row: Row) => ReactNode;
 }) {
@@ -46,7 +49,7 @@ export function LongTable<Row>({
   const before = items[0]?.start ?? 0;
   const after = lines.getTotalSize() - (items.at(-1)?.end ?? 0);
   return (
-    <div className="sheet scroller grow long" ref={scroller} tabIndex={-1}>
+    <div className={`sheet scroller grow long ${isStacked ? 'stacked' : ''}`} ref={scroller} tabIndex={-1}>
       <table aria-rowcount={rows.length}>
         <thead>
           <tr>{head}</tr>
@@ -56,7 +59,13 @@ export function LongTable<Row>({
           {items.map(({ index }) => {
             const row = rows[index];
             return row === undefined ? null : (
-              <tr key={keyOf(row)} data-index={index} aria-selected={index === at} onClick={() => open(row)}>
+              <tr
+                key={keyOf(row)}
+                ref={lines.measureElement}
+                data-index={index}
+                aria-selected={index === at}
+                onClick={() => open(row)}
+              >
                 {children(row)}
               </tr>
             );

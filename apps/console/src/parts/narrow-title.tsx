@@ -1,5 +1,5 @@
 import { useEffect } from 'react';
-import { Brand, productName } from '../frame/brand.js';
+import { Brand, productName } from './brand.js';
 import { useTexts } from '../texts/texts.js';
 
 /** The heading of a page without the frame, which has to show the product and the language switch itself. */

@@ -8,7 +8,7 @@ import {
 } from '@conclave/center-api';
 import { type NamespaceRef } from '@conclave/config-model';
 import { type ReactElement } from 'react';
-import { TimedDiff } from '../declared/timed-diff.js';
+import { TimedDiff } from './timed-diff.js';
 import { useTexts } from '../texts/texts.js';
 import { Diff } from './values.js';
 

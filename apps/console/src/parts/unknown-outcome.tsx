@@ -1,5 +1,5 @@
 import { useEffect, useState } from 'react';
-import { isUnknownOutcome, queries } from '../center.js';
+import { isUnknownOutcome, queries } from '../data/center.js';
 import { useTexts } from '../texts/texts.js';
 
 /**

@@ -20,3 +20,10 @@ export function displayText(value: ConfigValue | undefined = ''): string {
 export function valueOf(text: string, before: ConfigValue | undefined): ConfigValue {
   return typeof before === 'string' ? text : typedValue(text);
 }
+
+/** A browser's field turns every line ending into `\n`. This restores those of the text that it was opened with. */
+export function withLineEndingsOf(original: string, typed: string): string {
+  const endings = original.match(/\r\n?|\n/g) ?? [];
+  let at = 0;
+  return typed.replace(/\n/g, () => endings[at++] ?? endings.at(-1) ?? '\n');
+}

@@ -5,6 +5,7 @@ import {
   lineDiff,
   type SecretChange,
 } from '@conclave/center-api';
+import { plainPath } from '@conclave/config-model';
 import { Fragment, type ReactElement, useMemo } from 'react';
 import { useTexts } from '../texts/texts.js';
 import { PipelineRun } from './author.js';
@@ -92,7 +93,7 @@ export function Diff({ name, changes, settings = [], timingOf }: DiffProps) {
       {changes.flatMap(leavesOf).map((change) => (
         <div key={change.path}>
           <DiffTitle
-            subject={change.path || say('text')}
+            subject={plainPath(change.path) || say('text')}
             name={name}
             by={change.by}
             timing={timingOf?.(change.path)}

@@ -1,14 +1,16 @@
 import { type Actor } from '@conclave/config-model';
 import { useTexts } from '../texts/texts.js';
-import { ago, exact } from '../texts/time.js';
+import { exact } from '../texts/time.js';
 import { initialsOf } from './author.js';
+import { useAgo } from './use-time-text.js';
 
 /** Shows how long ago something happened, with the exact time as a tooltip. */
 export function When({ at }: { readonly at: number }) {
   const { language } = useTexts();
+  const text = useAgo(at);
   return (
     <time dateTime={new Date(at).toISOString()} title={exact(at, language)}>
-      {ago(at, language)}
+      {text}
     </time>
   );
 }

@@ -2,7 +2,7 @@ import './denial.css';
 import { allows, type ConfigRole, type Scope } from '@conclave/center-api';
 import { useQuery } from '@tanstack/react-query';
 import { type ComponentProps, createContext, type HTMLAttributes, type ReactElement, use } from 'react';
-import { read } from '../center.js';
+import { read } from '../data/center.js';
 import { useTexts } from '../texts/texts.js';
 import { useConnection } from './connection.js';
 

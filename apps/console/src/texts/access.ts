@@ -127,10 +127,13 @@ export const accessEn = {
   otherClients: 'Credentials for other etcd clients',
   secretTaken: 'Done',
   removeTitle: 'Revoke {{name}}?',
+  removeGone: 'This token has already been revoked.',
+  removeUsageUnknown:
+    'The config center cannot see all clients, so this token may be in use. Its clients will lose access immediately.',
+  usageUnknown: 'Usage unknown',
   removeUnused: 'No clients are using this token.',
   removeUsed_one: '{{count, number}} client uses this token and will lose access immediately.',
   removeUsed_other: '{{count, number}} clients use this token and will lose access immediately.',
-  typeApp: 'Type {{app}} to confirm',
   // Users for other programs
   makeUser: 'Create user',
   userText:
@@ -258,10 +261,13 @@ export const accessZh: Readonly<Record<keyof typeof accessEn, string>> = {
   otherClients: '其他 etcd 客户端使用的凭证',
   secretTaken: '完成',
   removeTitle: '吊销 {{name}}？',
+  removeGone: '该令牌已被吊销。',
+  removeUsageUnknown:
+    '配置中心无法获取全部客户端的信息，该令牌可能仍在使用。吊销后，其客户端将立即无法访问。',
+  usageUnknown: '使用情况未知',
   removeUnused: '暂无客户端使用该令牌。',
   removeUsed_one: '{{count, number}} 个客户端正在使用该令牌，吊销后将立即无法访问。',
   removeUsed_other: '{{count, number}} 个客户端正在使用该令牌，吊销后将立即无法访问。',
-  typeApp: '输入 {{app}} 以确认',
   makeUser: '创建用户',
   userText: '创建用户后，请为客户端配置该凭证。使用 SDK 时，请设置 CONCLAVE_TOKEN=name:password。',
   allKeys: '全部键',

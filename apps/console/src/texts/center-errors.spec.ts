@@ -24,6 +24,10 @@ it.each([
   "root has not allowed emergency restores in 'prod'",
   'you edited this change, so you cannot approve it; nothing was changed; ask another releaser',
   'rollout 01 was already aborted; nothing was changed; its changes return to the draft',
+  'url must be an http or https URL, such as https://ci.example.com/hooks/conclave; nothing was changed',
+  'url must not contain a username or password; authenticate requests by their signature; nothing was changed',
+  'app shpo does not exist; check its name; nothing was changed',
+  "the namespace 'shop/main' was deleted, and its name is reserved until it is purged; nothing was changed",
   'max: the newest build declares the type number',
 ])('translates the reason: %s', (reason) => {
   expect(chineseReason(reason)).not.toMatch(/[a-z] [a-z]/);

@@ -5,6 +5,10 @@ import { CenterError, type FailureCode, type FailureReason } from '@conclave/cen
  * over, and `…` skips one. `test/architecture/center-errors.spec.ts` fails when the center rewords a message.
  */
 const messages: Readonly<Record<string, string>> = {
+  'the start is late: the application has not finished its NestJS bootstrap or called markUp(); …':
+    '启动比平时慢：应用尚未完成 NestJS 启动，或尚未调用 markUp()。请查看其日志；如果已卡住，请回滚或发布修正后的值。',
+  'the start is late: the command has neither listened nor reported its start, as it did before; …':
+    '启动比平时慢：命令尚未像之前那样监听端口或报告启动完成。请查看其日志；如果已卡住，请回滚或发布修正后的值。',
   'invalid username or password': '用户名或密码错误。',
   'too many failed logins; retry in a minute': '登录失败次数过多，请一分钟后重试。',
   'too many concurrent logins; retry in a few seconds': '同时登录的用户过多，请几秒后重试。',
@@ -20,6 +24,8 @@ const messages: Readonly<Record<string, string>> = {
     '配置中心等待存储响应超时，未做任何更改。请重试；如果持续失败，请查看集群页面。',
   'the draft of {name} changed after you loaded it; nothing was saved; reload it':
     '{name} 的草稿在你加载之后已被修改，本次未保存。请重新加载。',
+  '… changed after you loaded the draft; nothing was saved; reload it, and choose the value to keep':
+    '部分配置项在你加载草稿之后已被修改，本次未保存。请查看最新的值，再决定保留哪一个。',
   'release {number} was published after you loaded the draft; nothing was changed; review the draft again':
     '你加载草稿之后，版本 {number} 已发布，本次未做任何更改。请重新检查草稿。',
   '{name} was edited … you reviewed it; nothing was released; review it again':
@@ -90,6 +96,23 @@ const messages: Readonly<Record<string, string>> = {
     '没有名为“{name}”的环境或应用，未做任何更改。请检查名称。',
   "…: '{name}' is not a name; it has 1 to 63 of a-z, 0-9, …":
     '“{name}”不是有效的名称。名称由 1 到 63 个小写字母、数字、“.”、“_”或“-”组成，并以字母或数字开头。',
+  "… '{name}'… was deleted, and its name is reserved until it is purged; …":
+    '{name} 已被删除，其名称在彻底清除前仍被占用，未做任何更改。',
+  "… '{name}'… was deleted and is being purged; …":
+    '{name} 已被删除，正在彻底清除。几分钟后即可重新使用该名称。',
+  'url must be an http or https URL, such as {example}; …': 'URL 必须以 http 或 https 开头，例如 {example}。',
+  'url must not contain a username or password; …':
+    'URL 不能包含用户名或密码。请通过签名或 Authorization 请求头验证请求。',
+  'url must not be an unspecified, link-local or cloud metadata address; …':
+    'URL 不能是未指定地址、链路本地地址或云元数据地址。请使用接收方自己的地址。',
+  'this URL belongs to {service}, which rejects {kind} messages; …':
+    '此 URL 属于 {service}，它不接受 {kind} 消息。请修改类型。',
+  '{field} must be one non-empty line of ASCII characters; …':
+    '{field} 必须是一行非空的 ASCII 字符。请修正或留空。',
+  'environment {name} does not exist; check its name; …': '环境 {name} 不存在，请检查名称。',
+  'app {name} does not exist; check its name; …': '应用 {name} 不存在，请检查名称。',
+  'the limit of {limit} webhooks is reached; …': 'Webhook 数量已达上限 {limit}，请先删除一个。',
+  'webhook {name} already exists; …': 'Webhook {name} 已存在，请换一个名称。',
   "the user '{name}' already exists; nothing was changed": '用户 {name} 已存在，未做任何更改。',
   "the … '{name}' already exists": '{name} 已存在，请换一个名称。',
 };

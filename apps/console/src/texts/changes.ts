@@ -1,4 +1,5 @@
 import { competingEn, competingZh } from './competing-edits.js';
+import { unsavedEn, unsavedZh } from './unsaved.js';
 
 /** Texts for diffs, effective changes and the changes of aborted rollouts. */
 export const changesEn = {
@@ -39,6 +40,7 @@ export const changesEn = {
   historyOwnOnly: 'Releases of {{bases}} can also change these values, and are not listed here.',
   historyTimeline: 'See inherited changes in the timeline',
   ...competingEn,
+  ...unsavedEn,
 } as const;
 
 export const changesZh: Readonly<Record<keyof typeof changesEn, string>> = {
@@ -77,4 +79,5 @@ export const changesZh: Readonly<Record<keyof typeof changesEn, string>> = {
   historyOwnOnly: '{{bases}} 的发布也会改变生效值，但不在此列出。',
   historyTimeline: '在时间线中查看继承的变更',
   ...competingZh,
+  ...unsavedZh,
 };

@@ -4,6 +4,7 @@ export const clusterEn = {
   clusterHit: 'Cluster: members, quorum, alarms and backups',
   openCluster: 'Open the Cluster page',
   statusAsOf: 'Last updated {{time}}',
+  statusUnknown: 'Status unknown',
   statusOutdated: 'This status is out of date. Check it with the CLI before you stop a member.',
   clusterNotKnown: 'Could not load the cluster status.',
   quorum: 'Quorum',
@@ -88,7 +89,7 @@ export const clusterEn = {
     'At least two minutes of history remain, and releases are unaffected. Set a shorter `--auto-compaction-retention`, reduce the writes of the largest apps, or raise `--quota-backend-bytes`.',
   'problem_no-leader': 'No leader: writes and locks are unavailable',
   'remedy_no-leader':
-    'Start the stopped members and check the network between them. If no member has a leader and a majority is lost permanently, rebuild from a survivor with `--recover-member`, as the troubleshooting guide describes.',
+    'Start the stopped members and check the network between them. If no member has a leader and a majority is lost permanently, rebuild from a survivor with `--recover-member`. Follow “Recover from quorum loss” in the manual.',
   problem_corrupt: 'CORRUPT alarm for {{member}}: writes are rejected',
   remedy_corrupt:
     'Compare the members with `conclave endpoint hashkv --cluster`, replace those with incorrect data, then run `conclave alarm disarm`.',
@@ -145,6 +146,7 @@ export const clusterZh: Readonly<Record<keyof typeof clusterEn, string>> = {
   clusterHit: '集群：节点、多数派、告警和备份',
   openCluster: '查看集群状态',
   statusAsOf: '数据截至 {{time}}',
+  statusUnknown: '状态未知',
   statusOutdated: '状态已过期。停止节点前请先用命令行确认。',
   clusterNotKnown: '无法获取集群状态。',
   quorum: '多数派',
@@ -229,7 +231,7 @@ export const clusterZh: Readonly<Record<keyof typeof clusterEn, string>> = {
     '至少保留最近两分钟的历史版本，发布记录不受影响。请设置更短的 `--auto-compaction-retention`、减少用量最大的应用的写入，或调大 `--quota-backend-bytes`。',
   'problem_no-leader': '没有主节点，写入和锁不可用',
   'remedy_no-leader':
-    '请启动已停止的节点，并检查节点间的网络。若所有节点都没有主节点，且多数节点已无法恢复，请按故障排查文档，用 `--recover-member` 从存活节点重建集群。',
+    '请启动已停止的节点，并检查节点间的网络。若所有节点都没有主节点，且多数节点已无法恢复，请按手册的“Recover from quorum loss”一节，用 `--recover-member` 从存活节点重建集群。',
   problem_corrupt: '{{member}} 触发 CORRUPT 告警，写入已被拒绝',
   remedy_corrupt:
     '请用 `conclave endpoint hashkv --cluster` 对比各节点，替换数据有误的节点，再执行 `conclave alarm disarm`。',

@@ -68,12 +68,12 @@ export const coordinationEn = {
   electionsForceTitle: 'Force the leader of {{name}} to step down?',
   forceWarning:
     '{{holder}} may still be running. The next in the queue takes over at once, and only a fencing check rejects the old holder’s writes.',
+  forceGone: '{{holder}} no longer holds it, so there is nothing to remove.',
   forceEffect:
     'The client is notified of the loss as soon as it responds again. Its lease and other locks stay.',
   forceSemaphoreWarning:
     '{{holder}} may still be running. The next in the queue takes over at once, so the work can exceed the limit until it stops.',
   forceOtherNames: 'This also releases {{names}}, which the same lock covers.',
-  forceTypeName: 'Type {{name}} to confirm',
   forceReason: 'Reason for the audit log',
   lockLongHeld_one: '{{name}} has been held {{since}}, and {{count, number}} client is waiting',
   lockLongHeld_other: '{{name}} has been held {{since}}, and {{count, number}} clients are waiting',
@@ -164,11 +164,11 @@ export const coordinationZh: Readonly<Record<keyof typeof coordinationEn, string
   electionsForceTitle: '强制 {{name}} 的主节点卸任？',
   forceWarning:
     '{{holder}} 可能仍在运行。队列中的下一位会立即接手，只有校验 fencing 令牌才能拒绝原持有者的写入。',
+  forceGone: '{{holder}} 已不再持有，无需移除。',
   forceEffect: '客户端恢复响应后会立即收到失效通知，其租约和其他锁不受影响。',
   forceSemaphoreWarning:
     '{{holder}} 可能仍在运行。队列中的下一位会立即接手，在原持有者停止前，实际并发数可能超过上限。',
   forceOtherNames: '同一把锁包含的 {{names}} 也会一并释放。',
-  forceTypeName: '输入 {{name}} 以确认',
   forceReason: '原因（记入审计日志）',
   lockLongHeld_one: '{{name}} {{since}}一直被持有，{{count, number}} 个客户端正在等待',
   lockLongHeld_other: '{{name}} {{since}}一直被持有，{{count, number}} 个客户端正在等待',

@@ -129,7 +129,6 @@ export const en = {
   nothingToRelease: 'Nothing to release',
   notLive: 'Changes take effect when you release them.',
   draftSaved: 'Draft saved {{time}} by {{name}}.',
-  saving: 'Saving…',
   editsWait:
     'Not saved yet: the cluster is unreachable. Keep this tab open, and your edits will be saved when it reconnects.',
   neverReleased: 'not released',
@@ -137,9 +136,6 @@ export const en = {
   noMatch: 'No keys or values match the filter.',
   conflictTitle: 'This draft conflicts with a newer release.',
   conflictText: 'The release also changed {{paths}}. Choose the values to keep on the Table or Text tab.',
-  draftMoved:
-    'Another user edited this draft, and the edits were merged. You both changed {{paths}}; your version was kept.',
-  pasteHint: 'The draft is saved automatically.',
   discard: 'Discard draft',
   discardTitle: 'Discard the draft of {{name}}?',
   discardText: 'All editors share this draft. You cannot restore its changes.',
@@ -168,7 +164,7 @@ export const en = {
   waitingForInstances:
     'No running instances use this namespace. Instances apply this release when they start.',
   rollBack: 'Roll back',
-  runs: 'Release',
+  runs: 'Runs',
   state: 'Status',
   instance: 'Instance',
   keepsLast: 'The instance keeps its last valid configuration.',

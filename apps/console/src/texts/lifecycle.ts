@@ -43,7 +43,7 @@ export const lifecycleEn = {
   deleteEffect_namespace: 'This deletes it in all environments.',
   deleteText:
     'For {{days}} days, applications can still read it and you can restore it. Then its releases, drafts, tokens and roles are removed permanently.',
-  typeToDelete: 'Type {{name}} to confirm',
+  typeToConfirm: 'Type {{name}} to confirm',
   deleteNow: 'Delete',
   deleteAgain: 'Delete again',
   remainingKeys: 'Keys that the app wrote remain, and the next owner of its name can read them ({{total}}):',
@@ -116,7 +116,7 @@ export const lifecycleZh: Readonly<Record<keyof typeof lifecycleEn, string>> = {
   deleteEffect_app: '此操作会删除它在所有环境中的全部命名空间。',
   deleteEffect_namespace: '此操作会在所有环境中删除它。',
   deleteText: '{{days}} 天内应用仍可读取，你也可以恢复。之后其发布记录、草稿、令牌和角色将被永久清除。',
-  typeToDelete: '输入 {{name}} 以确认',
+  typeToConfirm: '输入 {{name}} 以确认',
   deleteNow: '删除',
   deleteAgain: '再次删除',
   remainingKeys: '应用自己写入的键会保留，之后使用该名称的应用可以读取（{{total}} 个）：',

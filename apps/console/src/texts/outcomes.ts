@@ -2,7 +2,9 @@
 export const outcomesEn = {
   'outcome_in-progress': 'in progress',
   outcomeReceived: 'received',
-  outcome_working: 'no errors seen',
+  outcome_working: 'checks passed',
+  outcomePassed: '{{checks}} succeeded. This does not cover its requests.',
+  outcomeUncounted: 'This does not cover its requests.',
   outcome_failed: 'failed',
   'outcome_not-exercised': 'not exercised',
   outcome_unconfirmed: 'unconfirmed',
@@ -83,7 +85,9 @@ export const outcomesEn = {
 export const outcomesZh: Readonly<Record<keyof typeof outcomesEn, string>> = {
   'outcome_in-progress': '处理中',
   outcomeReceived: '已接收',
-  outcome_working: '未发现错误',
+  outcome_working: '检查通过',
+  outcomePassed: '{{checks}}已成功。此结果不涵盖其请求。',
+  outcomeUncounted: '此结果不涵盖其请求。',
   outcome_failed: '失败',
   'outcome_not-exercised': '未经验证',
   outcome_unconfirmed: '未确认',

@@ -17,6 +17,12 @@ await i18next.use(initReactI18next).init({
   interpolation: { escapeValue: false },
 });
 
+/** Creating a format is slow, and every component that shows a text needs one. */
+const numberFormats: Readonly<Record<Language, Intl.NumberFormat>> = {
+  en: new Intl.NumberFormat('en'),
+  zh: new Intl.NumberFormat('zh'),
+};
+
 type Plain<Key extends string> = Key extends `${infer Base}_one` | `${infer Base}_other` ? Base : Key;
 
 /** Returns a text with its numbers and names filled in. */
@@ -46,7 +52,7 @@ export function useTexts(): {
  * themselves.
  */
 function sayWith(t: TFunction, language: Language): Say {
-  const { format } = new Intl.NumberFormat(language);
+  const { format } = numberFormats[language];
   return (key, values = {}) => {
     const texts = Object.entries(values).map(
       ([name, value]) =>

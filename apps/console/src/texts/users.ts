@@ -68,8 +68,7 @@ export const usersEn = {
   noRolesCommand: 'An administrator can also run this command. This page updates automatically.',
   noAppsTitle: 'No apps to show',
   noAppsText: 'Your roles cover no existing app or environment. Ask an administrator to create them.',
-  clientsUnknown:
-    'A standalone config center cannot see clients, so tokens show no use even when they are in use.',
+  clientsUnknown: 'A standalone config center cannot see clients.',
   redoConfirmTitle: 'Undo the rollback of {{name}} in {{env}}?',
   redoConfirmText:
     'Release {{number}} of {{name}} was rolled back by release {{by}} ({{time}}). If you continue, the values of release {{number}} become current again.',
@@ -81,6 +80,8 @@ export const usersEn = {
   rollbackSecrets_restore: 'Restore the earlier secrets',
   undoRestoresSecrets:
     'This restores an earlier value of {{paths}}. A replaced secret may have been revoked, so check that it is still valid.',
+  undoRelease: 'This undoes release {{number}} of {{name}}.',
+  undoChangesOthers: 'It also changes',
   undoConfirmTitle: 'Roll back {{name}} in {{env}}?',
   undoConfirmText:
     'This is a production environment. Running instances receive the previous release immediately, and apply it unless they reject it.',
@@ -172,7 +173,7 @@ export const usersZh: Readonly<Record<keyof typeof usersEn, string>> = {
   noRolesCommand: '管理员也可以执行以下命令。授权后本页面会自动更新。',
   noAppsTitle: '没有可显示的应用',
   noAppsText: '你的角色所涵盖的应用或环境尚不存在，请联系管理员创建。',
-  clientsUnknown: '独立部署的配置中心无法获取客户端信息。正在使用的令牌也会显示为未使用。',
+  clientsUnknown: '独立部署的配置中心无法获取客户端信息。',
   redoConfirmTitle: '撤销 {{env}} 环境中 {{name}} 的回滚？',
   redoConfirmText:
     '{{name}} 的版本 {{number}} 已被版本 {{by}} 回滚（{{time}}）。继续操作会使版本 {{number}} 的值再次生效。',
@@ -182,6 +183,8 @@ export const usersZh: Readonly<Record<keyof typeof usersEn, string>> = {
   rollbackSecrets_keep: '保留当前密文',
   rollbackSecrets_restore: '恢复旧的密文',
   undoRestoresSecrets: '此操作会恢复 {{paths}} 的旧值。被替换的密文可能已被吊销，请确认它仍然有效。',
+  undoRelease: '将撤销 {{name}} 的版本 {{number}}。',
+  undoChangesOthers: '同时会变更',
   undoConfirmTitle: '回滚 {{env}} 环境的 {{name}}？',
   undoConfirmText: '这是生产环境，运行中的实例会立即收到上一个版本，校验通过后即应用。',
   'access_user-created': '创建了用户 {{name}}',

@@ -1,5 +1,6 @@
 import { open, rm, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
+import { formatBytes } from '@conclave/config-model';
 import { type CheckedCopy } from '../engine/damage/damage-control.js';
 import { type SnapshotSource } from '../engine/engine.js';
 
@@ -11,7 +12,6 @@ export interface StateCopy extends CheckedCopy {
 /** The space that a copy leaves free for the WAL and for flushes. */
 const reserveBytes = 256 * 1024 * 1024;
 const removalStepBytes = 4 * 1024 * 1024;
-const mebibytes = (bytes: number): string => `${Math.ceil(bytes / 2 ** 20)} MiB`;
 
 /**
  * Passes a temporary copy of the state to `use`. It includes every write that was acknowledged before this call.
@@ -72,7 +72,7 @@ export async function checkFreeSpace(directory: string, stateBytes: number): Pro
   const needed = stateBytes + Math.min(4 * stateBytes, reserveBytes);
   if (bavail * bsize >= needed) return;
   throw new Error(
-    `the data disk has ${mebibytes(bavail * bsize)} free, but the temporary copy of the store needs ` +
-      `${mebibytes(needed)}; free some space or enlarge the disk`,
+    `the data disk has ${formatBytes(bavail * bsize)} free, but the temporary copy of the store needs ` +
+      `${formatBytes(needed)}; free some space or enlarge the disk`,
   );
 }

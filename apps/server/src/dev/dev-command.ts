@@ -5,7 +5,7 @@ import { checkedName, ConfigModelError, devStoreKey } from '@conclave/config-mod
 import { nodeRuntime } from '@conclave/grpc';
 import { type EmbeddedMember, ListenError, startEmbedded } from '../embed.js';
 import { FolderService } from './folder-service.js';
-import { FolderWatch } from './folder-watch.js';
+import { watchFolder } from './folder-watch.js';
 import { tellRefusals } from './refusals.js';
 import { makeSampleFolder } from './sample-folder.js';
 
@@ -51,12 +51,12 @@ export async function runDev(options: DevOptions): Promise<void> {
   if (sample !== undefined)
     print(`new        ${sample}  (the folder did not exist; edit this example, or add your own files)`);
   const endRefusals = tellRefusals(client, print);
-  const watch = new FolderWatch(folder, () => service.look());
+  let stopWatching: (() => Promise<void>) | undefined = undefined;
   // A program that reads the line `ready` may end the process at once. So the signal handlers are installed
   // before.
   endOnSignal(async () => {
     endRefusals();
-    await watch.close();
+    await stopWatching?.();
     await client.close();
     await member.stop();
     print('ended');
@@ -65,7 +65,7 @@ export async function runDev(options: DevOptions): Promise<void> {
   // An earlier mark would give running clients their defaults until the files are released.
   await client.kv.put(devStoreKey, '');
   print('ready      every save is a release; press Ctrl-C to stop');
-  watch.start();
+  stopWatching = watchFolder(folder, () => service.look());
   void member.failed.then((cause) => {
     process.stderr.write(`the member cannot continue: ${cause.message}\n`);
     process.exit(exitFailed);

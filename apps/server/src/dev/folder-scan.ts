@@ -163,7 +163,7 @@ function readingOf(
     content = decodeText(bytes);
   } catch (error) {
     if (!(error instanceof ConfigModelError)) throw error;
-    return mistake(problemOf(error), 'save it as UTF-8', error.position);
+    return mistake(error.message, 'save it as UTF-8');
   }
   try {
     const { values } = parseDocument(format, content);

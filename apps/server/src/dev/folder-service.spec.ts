@@ -120,7 +120,7 @@ describe('a served folder', () => {
       '%2E%2E.yaml: invalid name; use 1 to 255 bytes',
       'c.yaml: the path does not name an app; move it to <app>/<namespace>',
       'big.txt: it has 600000 bytes; the limit for a document is 524288',
-      'legacy.properties:2:7: it is not UTF-8 text; save it as UTF-8 (nothing of it is served)',
+      'legacy.properties: it is not UTF-8 text; save it as UTF-8 (nothing of it is served)',
       'two.json: shop/two.yaml is the same namespace; keep one of them',
     ]) {
       expect(printed).toContain(expected);

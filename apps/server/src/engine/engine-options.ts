@@ -1,7 +1,6 @@
 import { type etcdserverpb } from '@conclave/protocol';
 import { type PendingRestore } from './apply/restore-state.js';
-import { type Clock } from './platform/clock.js';
-import { type AutoCompactionOptions } from './replica/auto-compaction.js';
+import { type AutoCompactionOptions, type CompactionClock } from './replica/auto-compaction.js';
 import { type RestoreOptions } from './replica/restore-completion.js';
 import { type RequestLimits } from './requests/member-components.js';
 
@@ -60,7 +59,7 @@ export interface EngineOptions {
   readonly electionMs: number;
   readonly limits: RequestLimits;
   /** The clock of automatic compaction, which starts once that is checked. Default: the platform's. */
-  readonly retentionClock?: Clock & { readonly checked: Promise<void> };
+  readonly retentionClock?: CompactionClock & { readonly checked: Promise<void> };
   readonly autoCompaction: AutoCompactionOptions;
   /** Where the alarm marker and the samples for early compaction are saved. Without it, a restart loses both. */
   readonly spaceDirectory?: string | undefined;

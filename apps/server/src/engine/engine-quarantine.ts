@@ -82,7 +82,7 @@ function lossText(
       ? 'The other of the two voters has all writes, but no quorum: restart it once with --recover-member=ITS_NAME. ' +
         `If the cluster still has a quorum, remove member ${id} instead. Then ${rejoin}`
       : `To replace it, run \`conclave member remove ${id}\`, ${rejoin} ` +
-        'If the others have no quorum, follow "Recover from quorum loss" in the troubleshooting guide.';
+        'If the others have no quorum, follow "Recover from quorum loss" in the manual.';
   return (
     `the data of member ${id} is older than what it has acknowledged: ${cause.message}. Its disk returned to an ` +
     `earlier state, or a backup was restored on it again. It must not vote, or writes could be lost. ${remedy}`

@@ -33,7 +33,8 @@ function ask(url: HostUrl, options: ServerOptions): Promise<string | undefined> 
     url.socket === undefined
       ? { host: reachable[address] ?? address, port: url.port }
       : { socketPath: url.socket };
-  const target = { ...place, path: '/livez', timeout: timeoutMs };
+  // The global agent uses the environment's proxy if NODE_USE_ENV_PROXY is set.
+  const target = { ...place, path: '/livez', timeout: timeoutMs, agent: false };
   return new Promise((resolve) => {
     const request =
       url.scheme === 'https' ? httpsRequest({ ...target, ...tlsOf(options) }) : httpRequest(target);

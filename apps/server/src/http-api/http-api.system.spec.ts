@@ -352,16 +352,29 @@ describe('web pages', () => {
 describe('HttpFront', () => {
   const policy = new AccessPolicy({ cors: [], hostWhitelist: [], ownHosts: [], isLoopbackOnly: true });
 
-  it('is wanted from the first connection on, which waits for the application', async () => {
+  it('forwards to the delegate at once, and is wanted from the first other request, which waits', async () => {
     const front = new HttpFront(policy);
     let isWanted = false;
     void front.isWanted.then(() => (isWanted = true));
-    await Promise.resolve();
-    expect(isWanted).toBe(false);
-    const [, far] = duplexPair();
+    front.delegate({
+      isMeant: (url) => url === '/console/',
+      hostFailure: () => undefined,
+      forward: (_request, response) => void response.end('from the delegate'),
+      upgrade: (_request, socket) => socket.destroy(),
+    });
+    const [near, far] = duplexPair();
+    let text = '';
+    near.on('data', (chunk: Buffer) => (text += chunk.toString()));
     front.accept(far);
+    near.write('GET /console/ HTTP/1.1\r\nhost: localhost\r\n\r\n');
+    await expect.poll(() => text).toContain('from the delegate');
+    expect(isWanted).toBe(false);
+
+    near.write('GET /health HTTP/1.1\r\nhost: localhost\r\n\r\n');
     await front.isWanted;
     expect(front.waitingCount).toBe(1);
+    front.install((_request, response) => void response.end('from the application'));
+    await expect.poll(() => text).toContain('from the application');
     await front.close();
   });
 
@@ -418,7 +431,7 @@ describe('HttpFront', () => {
 });
 
 describe('before the application is loaded', () => {
-  it('lets connections wait and then answers them', async () => {
+  it('lets requests wait and then answers them', async () => {
     const early = await startHttpHarness();
     const answer = fetch(`${early.url}/version`);
     await expect.poll(() => early.front.waitingCount).toBe(1);

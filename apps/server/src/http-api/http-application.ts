@@ -22,7 +22,7 @@ export interface HttpApplication {
 }
 
 /**
- * Builds the Nest application and installs it on the front, which then serves its waiting connections.
+ * Builds the Nest application and installs it on the front, which then serves its waiting requests.
  * Importing this module loads Nest and Fastify, which takes longer than starting an engine. So import it when
  * the member is ready.
  */

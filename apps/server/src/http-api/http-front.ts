@@ -12,7 +12,7 @@ import { type AccessPolicy, type AccessRequest, type HostNames } from './access-
 import { type HttpFailure, sendFailure } from './http-error.js';
 import { ignoreUpgrade } from './ignored-upgrade.js';
 
-/** The maximum number of connections that wait until the HTTP application is loaded. */
+/** The maximum number of requests that wait until the HTTP application is loaded. */
 const waitingMax = 1_024;
 /** The most connections without a complete request. The oldest one gives way to the next. */
 const idleMax = 4_096;
@@ -41,10 +41,9 @@ export interface HttpDelegate {
 }
 
 /**
- * The HTTP server. It has no port: other parts pass connections to it. Connections that arrive before the
- * application is loaded wait, so that loading never delays the start of the member.
- *
- * Invariant: `waiting` is undefined exactly when an application is installed or the front is closed.
+ * The HTTP server. It has no port: other parts pass connections to it. Requests that arrive before the
+ * application is loaded wait, so that loading never delays the start of the member. Requests for the delegate do not
+ * need the application, so they neither wait for it nor load it.
  */
 export class HttpFront {
   private readonly httpServer: Server;
@@ -53,11 +52,12 @@ export class HttpFront {
   private readonly open = new Set<Duplex>();
   /** The connections without a request, in the order in which they came or were last answered. */
   private readonly idle = new Set<Duplex>();
-  private waiting: Duplex[] | undefined = [];
+  private readonly waiting: (() => void)[] = [];
+  private application: RequestListener | undefined;
   private isDraining = false;
   private handler: HttpDelegate | undefined;
   private want: () => void = () => undefined;
-  /** Resolves when the first connection arrives. */
+  /** Resolves when the first request needs the application. */
   readonly isWanted: Promise<void> = new Promise((resolve) => (this.want = resolve));
 
   /** @param timing shorter times and smaller limits for tests. */
@@ -80,8 +80,9 @@ export class HttpFront {
     // Node's server only maintains its list of connections after this event. Timeouts and closing need that
     // list. The event must be emitted here because this server has no port.
     this.httpServer.emit('listening');
+    this.httpServer.on('request', (request, response) => this.receive(request, response));
     this.httpServer.on('upgrade', (request: IncomingMessage, socket: Duplex, head: Buffer) =>
-      this.upgrade(request, socket, head),
+      this.whenServed(request, () => this.upgrade(request, socket, head)),
     );
   }
 
@@ -90,9 +91,9 @@ export class HttpFront {
     return this.httpServer;
   }
 
-  /** The number of connections that wait for the application. */
+  /** The number of requests that wait for the application. */
   get waitingCount(): number {
-    return this.waiting?.length ?? 0;
+    return this.waiting.length;
   }
 
   /** Takes over a connection that uses HTTP/1.1. */
@@ -109,10 +110,7 @@ export class HttpFront {
       this.idle.delete(connection);
     });
     this.rest(connection);
-    this.want();
-    if (this.waiting === undefined) this.httpServer.emit('connection', connection);
-    else if (this.waiting.length < waitingMax) this.waiting.push(connection);
-    else connection.destroy();
+    this.httpServer.emit('connection', connection);
   }
 
   /** Passes the requests for certain paths to another application. */
@@ -120,24 +118,10 @@ export class HttpFront {
     this.handler = delegate;
   }
 
-  /** Answers all requests with this application from now on, including those of waiting connections. */
+  /** Answers all requests with this application from now on, including the waiting ones. */
   install(application: RequestListener): void {
-    this.httpServer.on('request', (request, response) => {
-      const { socket } = request;
-      this.idle.delete(socket);
-      response.once('close', () => this.rest(socket));
-      // While draining, closes a connection after its answer was sent, unless another request has arrived.
-      response.on(
-        'finish',
-        () => this.isDraining && setImmediate(() => this.httpServer.closeIdleConnections()),
-      );
-      if (this.admit(request, response)) application(request, response);
-    });
-    const waiting = this.waiting ?? [];
-    this.waiting = undefined;
-    for (const connection of waiting) {
-      if (!connection.destroyed) this.httpServer.emit('connection', connection);
-    }
+    this.application = application;
+    for (const handle of this.waiting.splice(0)) handle();
   }
 
   /** Accepts no new connections and closes idle ones. Answers that have begun continue. */
@@ -149,9 +133,38 @@ export class HttpFront {
   /** Waits at most `graceMs` until complete answers are sent, then closes all connections. */
   async close(graceMs = 0): Promise<void> {
     this.drain();
-    this.waiting = undefined;
+    this.waiting.length = 0;
     if (graceMs > 0 && this.open.size > 0) await this.allClosed(graceMs);
     for (const connection of this.open) connection.destroy();
+  }
+
+  private receive(request: IncomingMessage, response: ServerResponse): void {
+    const { socket } = request;
+    this.idle.delete(socket);
+    response.once('close', () => this.rest(socket));
+    // While draining, closes a connection after its answer was sent, unless another request has arrived.
+    response.on(
+      'finish',
+      () => this.isDraining && setImmediate(() => this.httpServer.closeIdleConnections()),
+    );
+    this.whenServed(request, () => {
+      if (this.admit(request, response)) this.application?.(request, response);
+    });
+  }
+
+  /** Handles the request as soon as the delegate or the application can respond to it. */
+  private whenServed(request: IncomingMessage, handle: () => void): void {
+    if (this.application !== undefined || this.isDelegated(request)) return handle();
+    const { socket } = request;
+    this.want();
+    if (this.waiting.length >= waitingMax) return void socket.destroy();
+    this.waiting.push(() => {
+      if (!socket.destroyed) handle();
+    });
+  }
+
+  private isDelegated({ url, socket }: IncomingMessage): boolean {
+    return this.handler?.isMeant(url) === true && !this.metricsOnly.has(socket);
   }
 
   /** The connection has no request. */
@@ -178,8 +191,7 @@ export class HttpFront {
   private upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): void {
     const { upgrade } = request.headers;
     this.idle.delete(socket);
-    const isMeant = this.handler?.isMeant(request.url) === true && !this.metricsOnly.has(socket);
-    if (!isMeant || upgrade?.toLowerCase() !== 'websocket') {
+    if (!this.isDelegated(request) || upgrade?.toLowerCase() !== 'websocket') {
       ignoreUpgrade(this.httpServer, request, socket, head);
       return;
     }
@@ -192,9 +204,9 @@ export class HttpFront {
    */
   private admit(request: IncomingMessage, response: ServerResponse): boolean {
     const { host, origin } = request.headers;
-    if (this.handler?.isMeant(request.url) === true && !this.metricsOnly.has(request.socket)) {
+    if (this.isDelegated(request)) {
       const failure = this.delegatedHostFailure(request);
-      if (failure === undefined) this.handler.forward(request, response);
+      if (failure === undefined) this.handler?.forward(request, response);
       else {
         response.writeHead(misdirectedStatus, { 'content-type': 'application/json' });
         response.end(JSON.stringify(failure));

@@ -1,5 +1,6 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { decodeTextLeniently } from '@conclave/config-model';
 import { InitError } from './init-error.js';
 
 /** The output folder. A run collects its files in memory, so a failed check changes nothing. */
@@ -21,7 +22,7 @@ export class ClusterFolder {
   /** Also returns the files of this run that are not written yet. */
   readText(file: string, nextStep = 'restore it from your backup'): string {
     if (!this.has(file)) throw new InitError(`${this.path(file)} does not exist`, nextStep);
-    return this.replaced.get(file) ?? this.created.get(file) ?? decodeText(readFileSync(this.path(file)));
+    return this.replaced.get(file) ?? this.created.get(file) ?? textOf(readFileSync(this.path(file)));
   }
 
   create(file: string, content: string): void {
@@ -89,7 +90,6 @@ export class ClusterFolder {
 }
 
 /** Accepts the byte order marks, UTF-16 and line endings that Windows tools write. */
-export function decodeText(bytes: Buffer): string {
-  const encoding = { fffe: 'utf-16le', feff: 'utf-16be' }[bytes.toString('hex', 0, 2)] ?? 'utf-8';
-  return new TextDecoder(encoding).decode(bytes).replaceAll(/\r\n?/g, '\n');
+export function textOf(bytes: Buffer): string {
+  return decodeTextLeniently(bytes).replaceAll(/\r\n?/g, '\n');
 }

@@ -2,7 +2,7 @@ import { type KeyObject, X509Certificate } from 'node:crypto';
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { join } from 'node:path';
-import { decodeText } from './cluster-folder.js';
+import { textOf } from './cluster-folder.js';
 import { InitError } from './init-error.js';
 import { parsePem, type PemContents } from './pem.js';
 
@@ -113,7 +113,7 @@ function readContents(file: string): PemContents {
   const stats = statSync(file, { throwIfNoEntry: false });
   if (stats?.isFile() !== true || stats.size > fileBytesMax) return nothing;
   const bytes = readFileSync(file);
-  const text = decodeText(bytes);
+  const text = textOf(bytes);
   if (text.includes('-----BEGIN')) return parsePem(text, file);
   try {
     return { certificates: [new X509Certificate(bytes)], keys: [] };

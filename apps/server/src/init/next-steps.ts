@@ -154,8 +154,8 @@ ${existing}The console will be at ${urlOf(first, 'client')}/console/${warning}`;
 function startLine({ manifest }: Setup, { name, host }: MemberAddress): string {
   const command = usesSystemd(manifest)
     ? `sudo sh ${name}/install.sh conclave-server-${productVersion}.tgz`
-    : `cd ${name} && conclave server --config-file conclave.yaml`;
-  return `  ${command}   # on ${host}`;
+    : `(cd ${name} && conclave server --config-file conclave.yaml)`;
+  return `  ${command}   # on ${host}${usesSystemd(manifest) ? '' : ', in its own terminal'}`;
 }
 
 function helmSteps({ folder, templates }: Setup, helm: HelmRelease): string {

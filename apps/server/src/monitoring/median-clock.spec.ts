@@ -2,6 +2,7 @@ import { expect, it } from 'vitest';
 import { ManualClock } from '../engine/platform/manual-clock.js';
 import { ClockSkew } from './clock-skew.js';
 import { MedianClock } from './median-clock.js';
+import { RetentionClock } from './retention-clock.js';
 
 type Peer = number | 'down';
 
@@ -37,6 +38,19 @@ it.each<[Peer[], unknown, number]>([
 ])('finds the median of %j', async (clocks, time, offsetMs) => {
   const { read, median } = cluster(clocks);
   expect([await read(), median.offsetMs()]).toEqual([time, offsetMs]);
+});
+
+it('gives compaction both of two clocks, and keeps the later one without a majority', async () => {
+  const clocks: Peer[] = [-9_000, 0, 'down'];
+  const { clock, skew, median, read } = cluster(clocks);
+  const retention = new RetentionClock(clock);
+  retention.follow(median, Promise.resolve());
+  await read();
+  expect([retention.wall() - clock.now(), retention.latestWall() - clock.now()]).toEqual([-9_000, 0]);
+  clocks[1] = 'down';
+  await skew.measure('1');
+  clock.advance(1_000);
+  expect(retention.latestWall()).toBe(clock.now());
 });
 
 it('ignores a jump of its own clock at once, also while another member is down', async () => {

@@ -1,11 +1,12 @@
 import { type Clock, type Timer } from '../engine/platform/clock.js';
+import { type CompactionClock } from '../engine/replica/auto-compaction.js';
 import { type MedianClock } from './median-clock.js';
 
 /**
  * The clock by which periodic compaction bridges a restart. By its own clock, a member that starts far ahead would
  * find the whole history expired. It exists before the engine, and so before the median.
  */
-export class RetentionClock implements Clock {
+export class RetentionClock implements CompactionClock {
   /** Resolves when `wall` has been compared with the other members. */
   readonly checked: Promise<void>;
   private markChecked = (): void => undefined;
@@ -25,6 +26,12 @@ export class RetentionClock implements Clock {
   wall(): number {
     const time = this.median?.current();
     return time?.kind === 'median' ? time.earliest : this.local.wall();
+  }
+
+  /** With only two clocks, the earlier one can be the wrong one. */
+  latestWall(): number {
+    const time = this.median?.current();
+    return time?.kind === 'median' ? time.latest : this.local.wall();
   }
 
   now(): number {

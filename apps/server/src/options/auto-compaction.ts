@@ -1,4 +1,4 @@
-import { parseDuration } from './duration.js';
+import { parseDuration } from '@conclave/config-model';
 
 /** When the history is compacted automatically. */
 export type AutoCompactionSetting =

@@ -52,6 +52,13 @@ function readKeys(object: object, flagOf: (key: string) => string, section: stri
         given: undefined,
         problem: 'must be a string, number, boolean or list of strings',
       });
+    // The reader replaces invalid bytes, which is harmless only in a comment.
+    else if (text.includes('\uFFFD'))
+      source.mistakes.push({
+        subject,
+        given: undefined,
+        problem: 'is not UTF-8 text; save the file as UTF-8',
+      });
     else if (option !== undefined) readEntry(option, subject, text, value, source);
     else if (etcdOnly !== undefined) source.givenToEtcd.set(name, { flag: etcdOnly, subject, text });
   }

@@ -1,4 +1,4 @@
-import { formatDuration, parseDuration } from './duration.js';
+import { formatDuration, parseDuration } from '@conclave/config-model';
 import { parseAuthToken, type TokenSigning } from './token-signing.js';
 import { type HostUrl, parseClientUrl, parseHostUrl } from './listen-url.js';
 
@@ -106,11 +106,18 @@ export function choice<T extends string>(
   description: string,
   details: Details = {},
 ): Flag<T> {
-  return row<T>(flag, byDefault, description, `one of ${allowed.join(', ')}`, details, (given) => {
-    const found = allowed.find((candidate) => candidate === given);
-    if (found === undefined) throw new InvalidFlagValue('unknown value');
-    return found;
-  });
+  return row<T>(
+    flag,
+    byDefault,
+    description,
+    `one of ${allowed.filter(Boolean).join(', ')}`,
+    details,
+    (given) => {
+      const found = allowed.find((candidate) => candidate === given);
+      if (found === undefined) throw new InvalidFlagValue('unknown value');
+      return found;
+    },
+  );
 }
 
 /** The inclusive bounds of a number, and its unit (`bytes`, `milliseconds`), if it has one. */
@@ -162,7 +169,7 @@ export function duration(
     const plain = plainUnit === 'ms' && /^\d{1,12}$/.test(given) ? Number(given) : undefined;
     const value = plain ?? parseDuration(given);
     if (value === undefined)
-      throw new InvalidFlagValue('not a duration (a number with a unit: ns, us, ms, s, m, h)');
+      throw new InvalidFlagValue('not a duration (a number with a unit: ns, us, ms, s, m, h, d)');
     // Timers count whole milliseconds. A shorter duration is rounded up, so that it does not become zero.
     return Math.ceil(within(value, min, max, formatDuration));
   };

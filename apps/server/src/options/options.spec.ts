@@ -3,7 +3,6 @@ import { describe, expect, it } from 'vitest';
 import { etcdOnlyNames } from './etcd-only.js';
 import { type Environment } from './environment.js';
 import { flagHelp } from './help.js';
-import { formatDuration, parseDuration } from './duration.js';
 import { type Flag } from './flag.js';
 import { flagTable, knownFlags, optionNames } from './flag-table.js';
 import { editDistance, nearest } from '@conclave/config-model';
@@ -29,34 +28,6 @@ function mistakesOf(argv: readonly string[], env: Environment = {}, extra: Optio
     return error.mistakes.map(({ subject, problem }) => `${subject}: ${problem}`);
   }
 }
-
-describe('parseDuration', () => {
-  it("reads etcd's durations", () => {
-    const cases = {
-      '100ms': 100,
-      '5s': 5_000,
-      '1h': 3_600_000,
-      '1h30m': 5_400_000,
-      '1.5s': 1_500,
-      '0': 0,
-      '.5s': 500,
-      '-1s': -1_000,
-      '2us': 0.002,
-    };
-    for (const [text, milliseconds] of Object.entries(cases))
-      expect([text, parseDuration(text)]).toEqual([text, milliseconds]);
-    for (const text of ['', '5', 's', '5 s', '5x', '1h-5m', '--1s'])
-      expect([text, parseDuration(text)]).toEqual([text, undefined]);
-  });
-
-  it('reads back what formatDuration writes', async () => {
-    await fc.assert(
-      fc.property(fc.integer({ min: -1e9, max: 1e9 }), (ms) => {
-        expect(parseDuration(formatDuration(ms))).toBeCloseTo(ms);
-      }),
-    );
-  });
-});
 
 describe('nearest', () => {
   it('finds slips of the pen and nothing far away', () => {

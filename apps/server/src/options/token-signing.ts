@@ -1,4 +1,4 @@
-import { parseDuration } from './duration.js';
+import { parseDuration } from '@conclave/config-model';
 
 /** The algorithms of signed tokens that etcd knows, too. */
 export const signMethods = [

@@ -1,6 +1,6 @@
+import { formatDuration } from '@conclave/config-model';
 import { checkCertificates } from './certificate-checks.js';
 import { Check } from './check.js';
-import { formatDuration } from './duration.js';
 import { hasOpenClientPort } from './exposure.js';
 import { flagTable, type OptionName } from './flag-table.js';
 import { sameUrls, sharedUrls } from './initial-cluster.js';

@@ -1,4 +1,5 @@
 import { readFileSync } from 'node:fs';
+import { decodeTextLeniently } from '@conclave/config-model';
 import { type Command } from 'commander';
 import { readConfigFile } from '../options/config-file.js';
 import { OptionsError } from '../options/options-error.js';
@@ -18,7 +19,7 @@ const identity = [
 export function applyConfigFile(command: Command): void {
   const { configFile } = command.opts<{ configFile?: string }>();
   if (configFile === undefined) return;
-  const { given, mistakes } = readConfigFile(configFile, readFileSync(configFile, 'utf8'));
+  const { given, mistakes } = readConfigFile(configFile, decodeTextLeniently(readFileSync(configFile)));
   if (mistakes.length > 0) throw new RestoreUsageError(new OptionsError(mistakes).message);
   for (const name of identity) {
     const value = given.get(name)?.text;

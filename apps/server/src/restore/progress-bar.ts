@@ -1,3 +1,4 @@
+import { formatBytes } from '@conclave/config-model';
 import { type Progress } from './saved-snapshot.js';
 
 export interface ProgressOutput {
@@ -24,9 +25,4 @@ export function progressBar(output: ProgressOutput): Progress {
       output.write(`${step}: ${percent}% of ${formatBytes(total)}\n`);
     }
   };
-}
-
-export function formatBytes(bytes: number): string {
-  if (bytes < 1e6) return `${Math.ceil(bytes / 1e3)} kB`;
-  return bytes < 1e9 ? `${(bytes / 1e6).toFixed(1)} MB` : `${(bytes / 1e9).toFixed(2)} GB`;
 }

@@ -84,7 +84,7 @@ describe('conclave snapshot status', () => {
 
   it('draws a progress bar only on a terminal', async () => {
     expect((await run(['status', file], { isTTY: true })).stderr).toMatch(
-      /Verifying \[#+\] 100% of 37 kB\n$/,
+      /Verifying \[#+\] 100% of 36(\.\d)? KiB\n$/,
     );
     expect((await run(['status', file])).stderr).toBe('');
   });

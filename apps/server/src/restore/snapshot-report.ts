@@ -1,5 +1,5 @@
 import { resolve } from 'node:path';
-import { formatBytes } from './progress-bar.js';
+import { formatBytes } from '@conclave/config-model';
 import { type RestoredMember, type SkippedRestore } from './restore-member.js';
 import { type RestorePlan } from './restore-plan.js';
 import { type SnapshotContents } from './snapshot-contents.js';

@@ -40,9 +40,9 @@ const jsonDepthMax = 200;
 const bodyTimeoutMs = 60_000;
 
 /**
- * Loads Nest when the first HTTP connection arrives, or some time after the start, and installs the HTTP
+ * Loads Nest when the first HTTP request needs it, or some time after the start, and installs the HTTP
  * application. Loading it takes longer than the rest of the start, and would delay the member. HTTP
- * connections wait meanwhile. If the application cannot be loaded, that is a defect, and the process ends.
+ * requests wait meanwhile. If the application cannot be loaded, that is a defect, and the process ends.
  */
 export function loadHttpApplication(
   engine: Engine,

@@ -1,4 +1,5 @@
 import { existsSync, readFileSync } from 'node:fs';
+import { decodeTextLeniently } from '@conclave/config-model';
 import { type OptionsDisk } from '../options/server-options.js';
 import { memberDirectory } from './member-directory.js';
 
@@ -6,7 +7,7 @@ import { memberDirectory } from './member-directory.js';
 export const optionsDisk: OptionsDisk = {
   readText(path) {
     try {
-      return readFileSync(path, 'utf8');
+      return decodeTextLeniently(readFileSync(path));
     } catch {
       return undefined;
     }

@@ -1,9 +1,10 @@
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer, type RequestListener, type Server } from 'node:http';
-import { type AddressInfo } from 'node:net';
+import { type AddressInfo, connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
 import { type Failure } from '@conclave/center-api';
 import { expect, it, onTestFinished } from 'vitest';
 import { CenterProxy } from './center-proxy.js';
@@ -22,20 +23,49 @@ async function proxied(handle?: RequestListener, ready = (path: string) => Promi
   const proxy = new CenterProxy({ ready: () => ready(path) });
   const front = closeLater(createServer((request, response) => proxy.forward(request, response)));
   await once(front.listen(0, '127.0.0.1'), 'listening');
+  const { port } = front.address() as AddressInfo;
   const send = async (
     method: string,
     route = '/api/v1/releases',
   ): Promise<Partial<Failure> & { status: number }> => {
-    const url = `http://127.0.0.1:${(front.address() as AddressInfo).port}${route}`;
+    const url = `http://127.0.0.1:${port}${route}`;
     const response = await fetch(url, { method, body: ['GET', 'HEAD'].includes(method) ? null : '{}' });
     return { status: response.status, ...(JSON.parse((await response.text()) || '{}') as object) };
   };
-  return { proxy, send };
+  return { proxy, port, send };
 }
 
 const dying: RequestListener = (request) => request.socket.destroy();
 const unavailable = { status: 503, code: 'unavailable' };
 const unknownOutcome = { status: 502, code: 'unknown-outcome' };
+
+it('forwards all chunks of a response that arrives at once', async () => {
+  const { send } = await proxied((_, response) => {
+    response.write('{"message":');
+    response.end('"whole"}');
+  });
+  expect(await send('GET')).toEqual({ status: 200, message: 'whole' });
+});
+
+it('forwards all chunks of a request that arrives at once', async () => {
+  const { port } = await proxied(
+    (request, response) => void text(request).then((body) => response.end(body)),
+  );
+  const socket = connect(port, '127.0.0.1');
+  const head = 'POST /api HTTP/1.1\r\nhost: a\r\nconnection: close\r\ntransfer-encoding: chunked\r\n\r\n';
+  socket.write(`${head}3\r\none\r\n3\r\ntwo\r\n0\r\n\r\n`);
+  expect(await text(socket)).toMatch(/\r\n\r\nonetwo$/);
+});
+
+it('reuses its connection to the center', async () => {
+  const connections = new Set();
+  const { send } = await proxied((request, response) => {
+    connections.add(request.socket);
+    response.end('{}');
+  });
+  for (const method of ['GET', 'POST', 'GET']) await send(method);
+  expect(connections.size).toBe(1);
+});
 
 it.each(['POST', 'PUT', 'PATCH', 'DELETE'])('reports an unknown outcome for a sent %s', async (method) => {
   const { send } = await proxied(dying);

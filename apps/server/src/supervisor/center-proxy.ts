@@ -3,6 +3,7 @@ import {
   type ClientRequest,
   type IncomingHttpHeaders,
   type IncomingMessage,
+  type OutgoingMessage,
   request as send,
   type ServerResponse,
 } from 'node:http';
@@ -79,7 +80,7 @@ export class CenterProxy {
         fail(response, isWrite && mayHaveArrived() ? unknownOutcome : (this.outOfService() ?? unavailable)),
       );
       response.on('close', () => onward.destroy());
-      request.pipe(onward);
+      relay(request, onward);
     }, failed);
   }
 
@@ -140,11 +141,12 @@ function fail(response: ServerResponse, failure: Failure): void {
   response.end(JSON.stringify(failure));
 }
 
-/** Most responses arrive in one read. Sending those whole saves setting up a pipe. */
-function relay(answer: IncomingMessage, response: ServerResponse): void {
+/** Most requests and responses arrive in one read. Sending those whole saves setting up a pipe. */
+function relay(from: IncomingMessage, to: OutgoingMessage): void {
   process.nextTick(() => {
-    if (answer.complete) response.end(answer.read() as Buffer | null);
-    else answer.pipe(response);
+    // Without a size, `read` returns only the first chunk.
+    if (from.complete) to.end(from.read(from.readableLength) as Buffer | null);
+    else from.pipe(to);
   });
 }
 

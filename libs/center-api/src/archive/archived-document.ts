@@ -43,6 +43,8 @@ export type ImportChoice = 'env' | 'overwrite' | 'expand' | 'no-expand' | 'secre
 export interface ListedFile {
   readonly file: string;
   readonly reason: string;
+  /** True if the file's path names no app, so that the option `app` would import it. */
+  readonly needsApp?: boolean;
 }
 
 export interface RejectedDocument extends ListedFile {
@@ -78,7 +80,7 @@ export class DocumentRejection extends Error {
 
   constructor(
     message: string,
-    private readonly details: Omit<RejectedDocument, keyof ListedFile> = {},
+    private readonly details: Omit<RejectedDocument, 'file' | 'reason'> = {},
   ) {
     super(message);
   }

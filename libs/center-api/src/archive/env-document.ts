@@ -84,7 +84,7 @@ function placeOfEnvFile(file: string, { app, env, onlyEnv }: FolderOptions): { e
   const folder = app === undefined ? file.slice(0, file.lastIndexOf('/') + 1) : `${encodeFileName(app)}/`;
   const place = placeOf(`${folder}${defaultNamespace}.yaml`, env);
   if (place.kind !== 'document')
-    throw new DocumentRejection('its path does not name an app; specify the app (--app)');
+    throw new DocumentRejection('its path does not name an app; specify the app (--app)', { needsApp: true });
   if (onlyEnv === true && place.id.env !== env)
     throw new DocumentRejection(`it belongs to another environment; import it with --env ${place.id.env}`);
   return place.id;

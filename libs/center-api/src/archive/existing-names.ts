@@ -20,10 +20,10 @@ import { type ArchivedDocument } from './archived-document.js';
  */
 export class ExistingNames {
   /** The namespaces as `app/namespace`, by environment. */
-  private readonly namespaces = new Map<string, Set<string>>();
-  private readonly summaries = new Map<string, ReadonlyMap<string, NamespaceSummary>>();
+  private readonly namespaces = new Map<string, Promise<Set<string>>>();
+  private readonly summaries = new Map<string, Promise<ReadonlyMap<string, NamespaceSummary>>>();
   private readonly links = new Map<string, readonly PrivateLink[]>();
-  private deleted: readonly DeletedObject[] | undefined;
+  private deleted: Promise<readonly DeletedObject[]> | undefined;
 
   private constructor(
     private readonly center: CenterClient,
@@ -51,8 +51,8 @@ export class ExistingNames {
 
   /** The deleted environment, app or namespace that reserves this name, if the user can view it. */
   async deletedAround(name: NamespaceName): Promise<CatalogueObject | undefined> {
-    this.deleted ??= await this.center.lifecycle.deleted();
-    const keys = new Set(this.deleted.map(({ object }) => tombstoneKey(object)));
+    this.deleted ??= this.center.lifecycle.deleted();
+    const keys = new Set((await this.deleted).map(({ object }) => tombstoneKey(object)));
     return objectsAround(name).find((object) => keys.has(tombstoneKey(object)));
   }
 
@@ -102,16 +102,16 @@ export class ExistingNames {
     await made(this.apps, app, () => this.center.createApp({ name: app, isImported, ...described }));
   }
 
-  private async namespacesOf(env: string): Promise<Set<string>> {
-    const known = this.namespaces.get(env) ?? new Set((await this.summariesOf(env)).keys());
+  private namespacesOf(env: string): Promise<Set<string>> {
+    const known = this.namespaces.get(env) ?? this.summariesOf(env).then((all) => new Set(all.keys()));
     this.namespaces.set(env, known);
     return known;
   }
 
-  private async summariesOf(env: string): Promise<ReadonlyMap<string, NamespaceSummary>> {
+  private summariesOf(env: string): Promise<ReadonlyMap<string, NamespaceSummary>> {
     const known =
       this.summaries.get(env) ??
-      new Map((await this.center.namespaces(env)).map((summary) => [formatRef(summary), summary]));
+      this.center.namespaces(env).then((all) => new Map(all.map((summary) => [formatRef(summary), summary])));
     this.summaries.set(env, known);
     return known;
   }

@@ -12,6 +12,7 @@ import { allows } from '../access.js';
 import { type NamespaceSummary } from '../catalogue.js';
 import { type CenterClient } from '../center-client.js';
 import { CenterError } from '../failure.js';
+import { mapConcurrently } from './concurrent-requests.js';
 import { isEmptyDocument } from './draft-guards.js';
 import { checkRole } from './permissions.js';
 
@@ -65,16 +66,21 @@ export async function readExport(center: CenterClient, options: ExportOptions): 
   const paths = new FolderPaths(previous.documents.map(({ file }) => file));
   const documents: ExportedDocument[] = [];
   const entries: ManifestDocument[] = [];
-  for (const { app, namespace, isPublic, description } of released) {
+  let done = 0;
+  const releases = await mapConcurrently(released, async (summary) => {
+    const { current } = await center.namespace({ env, app: summary.app, namespace: summary.namespace });
+    done += 1;
+    onProgress?.(done, released.length);
+    return { ...summary, current };
+  });
+  for (const { app, namespace, isPublic, description, current } of releases) {
     const id = { env, app, namespace };
-    const { current } = await center.namespace(id);
     if (current === null) continue;
     const file = paths.assign(id, current.format);
     const bases = current.extends.map((base) => refText(parseRef(base)));
     documents.push({ file, content: fileTextOf(current.content) });
     const emptiness = isEmptyDocument(current) && { isEmpty: true };
     entries.push({ file, ...id, extends: bases, isPublic, ...emptiness, ...described(description) });
-    onProgress?.(documents.length, released.length);
   }
   const exportedApps = new Set(entries.map(({ app }) => app));
   const manifest = previous.with({

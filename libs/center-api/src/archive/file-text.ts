@@ -1,4 +1,4 @@
-import { ConfigModelError, decodeText } from '@conclave/config-model';
+import { decodeText } from '@conclave/config-model';
 import { DocumentRejection } from './archived-document.js';
 import { invalidSource } from './source-files.js';
 
@@ -9,9 +9,9 @@ export interface FileText {
 }
 
 export interface EncodingOptions {
-  /** The encoding of files that are not UTF-8. */
+  /** The encoding of files that have no byte order mark. Default: UTF-8. */
   readonly encoding?: string | undefined;
-  /** Also applies `encoding` to files that are valid UTF-8, unless they have a byte order mark. */
+  /** Applies `encoding` even to a file that has another meaning in UTF-8. */
   readonly forceEncoding?: boolean | undefined;
 }
 
@@ -29,61 +29,28 @@ export function checkEncoding(encoding: string | undefined): void {
   }
 }
 
-/**
- * Decodes a file. The encoding is chosen for each file, because one source often has both kinds.
- *
- * @throws DocumentRejection
- */
-export function fileText(bytes: Uint8Array, options: EncodingOptions): FileText {
-  const { encoding } = options;
-  let problem: string;
-  try {
-    const text = decodeText(bytes);
-    if (hasByteOrderMark(bytes)) return { text };
-    // ASCII in UTF-16 without a byte order mark is also valid UTF-8.
-    if (!text.includes('\0') || !/^utf-?16/i.test(encoding ?? '')) return chosenText(bytes, text, options);
-    problem = 'it contains NUL characters';
-  } catch (error) {
-    if (!(error instanceof ConfigModelError)) throw error;
-    problem = error.message;
+/** Decodes a file by its byte order mark, or else in the given encoding or UTF-8. @throws DocumentRejection */
+export function fileText(bytes: Uint8Array, { encoding, forceEncoding = false }: EncodingOptions): FileText {
+  const asUtf8 = decoded(bytes);
+  const text = encoding === undefined ? asUtf8 : decoded(bytes, encoding);
+  if (text === undefined) {
+    const remedy = asUtf8 === undefined ? encodingRemedy : 'import it as UTF-8, without --encoding';
+    throw new DocumentRejection(`it is not ${encoding ?? 'UTF-8'} text; ${remedy}`);
   }
-  if (encoding === undefined) throw new DocumentRejection(`${problem}; ${encodingRemedy}`);
-  const text = decoded(bytes, encoding);
-  if (text === undefined) throw new DocumentRejection(`${problem}, nor ${encoding}; ${encodingRemedy}`);
+  if (text === asUtf8) return { text };
+  // ASCII in UTF-16 is valid UTF-8, but no document has its NUL characters.
+  if (asUtf8 !== undefined && !asUtf8.includes('\0') && !forceEncoding) {
+    throw new DocumentRejection(
+      `it is valid both as UTF-8 and as ${encoding}; if it is UTF-8, import it without --encoding; otherwise add --force-encoding`,
+    );
+  }
   return { text, notice: `converted from ${encoding} to UTF-8` };
 }
 
-/** Reads bytes that are valid UTF-8. @throws DocumentRejection if they have another meaning in the given encoding. */
-function chosenText(
-  bytes: Uint8Array,
-  utf8: string,
-  { encoding, forceEncoding = false }: EncodingOptions,
-): FileText {
-  if (encoding === undefined) return { text: utf8 };
-  const other = decoded(bytes, encoding);
-  if (other === utf8) return { text: utf8 };
-  if (forceEncoding) {
-    if (other !== undefined) return { text: other, notice: `converted from ${encoding} to UTF-8` };
-    throw new DocumentRejection(`it is UTF-8, not ${encoding}; import it without --force-encoding`);
-  }
-  // Almost any bytes are valid UTF-16.
-  if (other === undefined || /^utf-?16/i.test(encoding) || !/\P{ASCII}/u.test(utf8)) return { text: utf8 };
-  throw new DocumentRejection(
-    `it is valid both as UTF-8 and as ${encoding}; if it is UTF-8, import it without --encoding; otherwise add --force-encoding`,
-  );
-}
-
-/** The bytes must be valid Unicode text, in which 0xFE and 0xFF can only begin the mark of UTF-16. */
-function hasByteOrderMark([first = 0, second, third]: Uint8Array): boolean {
-  return first >= 0xfe || (first === 0xef && second === 0xbb && third === 0xbf);
-}
-
 /** Returns undefined when the bytes are invalid in this encoding. */
-export function decoded(bytes: Uint8Array, encoding: string): string | undefined {
+export function decoded(bytes: Uint8Array, encoding?: string): string | undefined {
   try {
-    const decoder = new TextDecoder(encoding, { fatal: true });
-    // Without `stream`, some Node.js versions decode windows-1252 as ISO 8859-1 and lose the euro sign.
-    return decoder.decode(bytes, { stream: true }) + decoder.decode();
+    return decodeText(bytes, encoding);
   } catch {
     return undefined;
   }

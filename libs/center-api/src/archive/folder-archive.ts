@@ -42,11 +42,11 @@ export function readFolderDocuments(
     const place = placeOf(path, env, manifest.entryAt(path));
     if (place.kind === 'ignored') reading.skip(file, 'hidden or temporary file');
     else if (place.kind === 'misplaced') {
-      const alternative =
-        place.cause === 'location' && !path.includes('/') ? ', or specify the app (--app)' : '';
+      const needsApp = place.cause === 'location' && !path.includes('/');
+      const alternative = needsApp ? ', or specify the app (--app)' : '';
       const reason = `${place.problem}; ${place.remedy}${alternative}`;
       if (place.cause === 'name') reading.reject(file, reason);
-      else reading.skip(file, reason);
+      else reading.skip(file, reason, needsApp ? { needsApp } : {});
     } else if (documentation.test(path) && !isSingleFile && manifest.settingsOf(place.id) === undefined) {
       reading.skip(file, 'it is documentation; to make it a namespace, import this file alone');
     } else if (onlyEnv && place.id.env !== env) {

@@ -2,6 +2,7 @@ import { type Env } from '../catalogue.js';
 import { type CenterClient } from '../center-client.js';
 import { CenterError } from '../failure.js';
 import { type ArchivedDocument, type RejectedDocument } from './archived-document.js';
+import { mapConcurrently } from './concurrent-requests.js';
 import { ExistingNames } from './existing-names.js';
 import {
   type ImportedDocument,
@@ -47,17 +48,27 @@ export async function writeImport(
       failed.set(document, rejectionOf(document.file, error));
     }
   };
+  let done = 0;
+  const write = async (document: PlannedDocument): Promise<void> => {
+    await attempt(document, async () => {
+      await createNames(names, document, onEnvCreated);
+      saved.set(document, await saveDraft(center, document));
+    });
+    done += 1;
+    onProgress?.(done, pending.length);
+  };
   try {
     // A draft can only extend a public namespace that already exists.
     for (const document of pending.filter(({ isPublic }) => isPublic))
       await attempt(document, () => createNames(names, document, onEnvCreated));
-    for (const [at, document] of pending.entries()) {
-      await attempt(document, async () => {
-        await createNames(names, document, onEnvCreated);
-        saved.set(document, await saveDraft(center, document));
-      });
-      onProgress?.(at + 1, pending.length);
-    }
+    // Environments are listed in the order of their creation.
+    for (const document of pending)
+      if (!names.hasEnv(document.env))
+        await attempt(document, () => createNames(names, document, onEnvCreated));
+    // The documents of one app share its names and its keys, so their writes would conflict.
+    await mapConcurrently(byApp(pending), async (documents) => {
+      for (const document of documents) await write(document);
+    });
   } catch (error) {
     if (!(error instanceof CenterError)) throw error;
     const message = `${error.message}; the import stopped after ${saved.size} of ${pending.length} drafts; run it again to continue`;
@@ -66,7 +77,16 @@ export async function writeImport(
   const documents = plan.documents
     .filter((document) => !failed.has(document))
     .map((document) => saved.get(document) ?? document);
-  return { documents, rejected: [...plan.rejected, ...failed.values()] };
+  return {
+    documents,
+    rejected: [...plan.rejected, ...pending.flatMap((document) => failed.get(document) ?? [])],
+  };
+}
+
+function byApp(documents: readonly PlannedDocument[]): readonly (readonly PlannedDocument[])[] {
+  const groups = new Map<string, PlannedDocument[]>(documents.map(({ app }) => [app, []]));
+  for (const document of documents) groups.get(document.app)?.push(document);
+  return [...groups.values()];
 }
 
 /** Plans and writes in one call. @throws CenterError (rejects) for the first document that is rejected. */

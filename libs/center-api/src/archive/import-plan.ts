@@ -19,6 +19,7 @@ import { CenterError, type FailureCode } from '../failure.js';
 import { InheritedSecrets } from '../inherited-secrets.js';
 import { type NamespaceName, type NamespaceState } from '../namespace.js';
 import { type ArchivedDocument, DocumentRejection, type RejectedDocument } from './archived-document.js';
+import { mapConcurrently } from './concurrent-requests.js';
 import {
   checkVisibleKeys,
   type ConvertedDocument,
@@ -151,14 +152,21 @@ export async function planImport(
     files.set(keyOf(each), [each.file, ...(files.get(keyOf(each)) ?? []).slice(0, 1)]);
   const planned = new Map<string, PlannedDocument>();
   const rejected: RejectedDocument[] = [];
-  for (const [at, document] of located.entries()) {
+  let done = 0;
+  const outcomes = await mapConcurrently(located, async (document) => {
     try {
       checkName(document, files.get(keyOf(document)) ?? []);
-      planned.set(keyOf(document), await planDocument(planning, document));
+      return { plan: await planDocument(planning, document) };
     } catch (error) {
-      rejected.push(rejectionOf(document.file, error));
+      return { rejection: rejectionOf(document.file, error) };
+    } finally {
+      done += 1;
+      options.onProgress?.(done, located.length);
     }
-    options.onProgress?.(at + 1, located.length);
+  });
+  for (const { plan, rejection } of outcomes) {
+    if (plan === undefined) rejected.push(rejection);
+    else planned.set(keyOf(plan), plan);
   }
   // Rejecting a document can remove the base of another.
   for (let before = -1; before !== planned.size;) {

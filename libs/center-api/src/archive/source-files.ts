@@ -1,4 +1,4 @@
-import { documentBytesMax, manifestFile } from '@conclave/config-model';
+import { documentBytesMax, formatBytes, manifestFile } from '@conclave/config-model';
 import { CenterError } from '../failure.js';
 import { DocumentRejection } from './archived-document.js';
 
@@ -35,14 +35,11 @@ export function checkFileCount(count: number): void {
 
 export function checkSourceSize(bytes: number): void {
   if (bytes <= sourceBytesMax) return;
-  const problem = `the source has ${sizeText(bytes)} and exceeds the limit of ${sizeText(sourceBytesMax)}`;
-  throw invalidSource(problem, 'import it in parts');
+  throw invalidSource(`the source ${excessText(bytes, sourceBytesMax)}`, 'import it in parts');
 }
 
 export function documentTooLarge(bytes: number, limit = documentBytesMax): DocumentRejection {
-  return new DocumentRejection(
-    `it has ${sizeText(bytes)} and exceeds the limit of ${sizeText(limit)}; split it into several namespaces`,
-  );
+  return new DocumentRejection(`it ${excessText(bytes, limit)}; split it into several namespaces`);
 }
 
 /** Returns the rejection of a file that is too large to be worth reading. */
@@ -74,8 +71,8 @@ function asRejection(error: unknown): DocumentRejection {
   throw error;
 }
 
-function sizeText(bytes: number): string {
-  return bytes < mebibyte
-    ? `${Math.ceil(bytes / 1024)} KiB`
-    : `${Math.ceil((bytes / mebibyte) * 10) / 10} MiB`;
+/** A size just above its limit would be rounded to that limit. */
+function excessText(bytes: number, limit: number): string {
+  const size = formatBytes(bytes) === formatBytes(limit) ? `${bytes} bytes` : formatBytes(bytes);
+  return `has ${size} and exceeds the limit of ${formatBytes(limit)}`;
 }

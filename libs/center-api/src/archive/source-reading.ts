@@ -40,8 +40,8 @@ export class SourceReading {
     }
   }
 
-  skip(file: string, reason: string): void {
-    this.skipped.push({ file, reason });
+  skip(file: string, reason: string, details: Pick<ListedFile, 'needsApp'> = {}): void {
+    this.skipped.push({ file, reason, ...details });
   }
 
   reject(file: string, reason: string): void {

@@ -84,6 +84,11 @@ describe('layouts', () => {
     expect(namesOf(await read({ '.conclave.json': manifest, [entry.file]: '' }))).toBe('dev shop/README');
   });
 
+  it.each(['main.yaml', '.env'])('reports that %s alone needs an app', async (file) => {
+    const { skipped, rejected } = await read({ [file]: '' }, { isSingleFile: true });
+    expect([...skipped, ...rejected]).toMatchObject([{ file, needsApp: true }]);
+  });
+
   it('does not mix several exports', async () => {
     const groups = ['dev/DEFAULT_GROUP/a.yml', 'prod/DEFAULT_GROUP/a.yml'];
     await expect(read(empty([...groups, 'dev/.metadata.yml']))).rejects.toThrow(/one folder at a time/);
@@ -103,7 +108,7 @@ describe('encodings', () => {
   it('rejects only the file that is not UTF-8', async () => {
     const source = await read(files);
     expect(namesOf(source)).toBe('dev a/new');
-    expect(source.rejected[0]?.reason).toMatch(/line 1, column 3.*--encoding/);
+    expect(source.rejected[0]?.reason).toMatch(/not UTF-8.*--encoding/);
   });
 
   it.each([
@@ -117,10 +122,8 @@ describe('encodings', () => {
   it.for<[string, string, Partial<SourceOptions>?]>([
     ['b6cbbfda', '端口'],
     ['c3ab', '毛', force],
-    ['e58583', '元'],
     ['efbbbfd4aa61', 'Ԫa', force],
     ['6162', 'ab'],
-    ['6162', 'ab', { encoding: 'utf-16le' }],
   ])('reads the bytes %s as %s', async ([hex, content, options]) => {
     const { documents } = await read({ 'a/b.txt': Buffer.from(hex, 'hex') }, { encoding: 'gbk', ...options });
     expect(documents).toMatchObject([{ content }]);
@@ -134,9 +137,14 @@ describe('encodings', () => {
     },
   );
 
-  it('rejects a file that is invalid in a forced encoding', async () => {
-    const { rejected } = await read({ 'a/b.txt': '元' }, { encoding: 'gbk', ...force });
-    expect(rejected[0]?.reason).toMatch(/without --force-encoding/);
+  it.each(['utf-16le', 'iso-2022-jp'])('rejects ASCII that has another meaning in %s', async (encoding) => {
+    const { rejected } = await read({ 'a/b.txt': '\x1b$B85\x1b(B' }, { encoding });
+    expect(rejected[0]?.reason).toMatch(/valid both/);
+  });
+
+  it.each([{}, force])('rejects UTF-8 that is invalid in the given encoding, with %j', async (options) => {
+    const { rejected } = await read({ 'a/b.txt': '元' }, { encoding: 'gbk', ...options });
+    expect(rejected[0]?.reason).toMatch(/not gbk text.*without --encoding/);
   });
 
   it('rejects an ambiguous file name, unless the encoding is forced', async () => {

@@ -181,6 +181,7 @@ export {
   type TriedDraft,
   type User,
   type UsersClient,
+  type WaitingEvents,
   type Webhook,
   type WebhookAttempt,
   type WebhookClient,

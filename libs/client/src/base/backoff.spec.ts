@@ -41,7 +41,7 @@ describe('durations', () => {
     ]);
   });
 
-  it.each(['', '5', '5 s', '-5s', 's', '5d', -1, Number.NaN, Infinity])(
+  it.each(['', '5', '5 x', '-5s', 's', '5w', -1, Number.NaN, Infinity])(
     'refuses %s, naming the option',
     (value) => {
       expect(() => durationMs(value as '1s', 'ttl')).toThrow(/^ttl: /);

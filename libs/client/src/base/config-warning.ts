@@ -28,6 +28,8 @@ export type ConfigWarningCode =
   | 'base-unreadable'
   /** A release has changed keys that keep their startup value. */
   | 'restart-needed'
+  /** A subscription follows only variables that are not in `liveVariables`, so it cannot emit a release. */
+  | 'variable-not-live'
   /** A release has changed a value that was read during startup. */
   | 'changed-since-startup'
   /** A handler of `config.onChange` has thrown, or a change handler has exceeded its time limit. */

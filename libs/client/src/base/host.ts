@@ -59,8 +59,10 @@ export interface ConnectionWarning {
     | 'store-away'
     /** The revision of the store has fallen, so writes are lost and fencing tokens repeat. */
     | 'store-went-back'
-    /** `ConclaveModule` has no URL, and uses local values. */
+    /** The client has no URL, and uses local values. */
     | 'started-without-url'
+    /** A client with `start: { up: 'manual' }` is still starting after a minute. */
+    | 'slow-start'
     /** `liveVariables` has a name that no release may set. */
     | 'variable-not-permitted'
     /** A client in the command of `conclave run` differs from the instance that it belongs to. */

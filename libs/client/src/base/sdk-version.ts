@@ -1,2 +1,2 @@
 /** The version in package.json. A test compares the two. */
-export const sdkVersion = '0.6.0';
+export const sdkVersion = '0.7.0';

@@ -1,4 +1,5 @@
 import { type RestartRules, type VariableOptions } from '@conclave/config-model';
+import { type BehaviorSubject } from 'rxjs';
 
 /** Receives the ID and the row of a preflight check or probe. Resolves to the verdict, or to undefined. Never rejects. */
 export type CheckHandler = (check: string, value: string) => Promise<string | undefined>;
@@ -9,8 +10,16 @@ export interface ReportMember {
   readonly row: string | undefined;
   /** The last row before it, or the member that it replaces, disconnected. */
   readonly earlierRow: string | undefined;
+  /** True if its application does not report the end of its start, so that its row does not show that it is up. */
+  readonly assumesUp?: boolean | undefined;
   readonly request: CheckHandler;
 }
+
+/** The most that a port has served: nothing but metric scrapes, health probes, or requests of clients. */
+export type PortUse = 'idle' | 'probes' | 'clients';
+
+/** The ports or socket paths on which the HTTP servers of a process listen. */
+export type HttpPorts = Readonly<Record<string, PortUse>>;
 
 export interface ReportMembers {
   /** Includes those that are missing and expected back. */
@@ -52,8 +61,12 @@ export interface Decisions {
   readonly fallback?: Readonly<Record<string, readonly (readonly [string, unknown])[]>> | undefined;
 }
 
-/** A member's connection to the client that reports the instance. */
-export interface ReportLink {
+/** What `conclave run` tells its command. That can have another version of the SDK, so later versions may only add to it. */
+export interface SharedInstance {
+  readonly app: string;
+  readonly env: string;
+  readonly instanceId: string;
+  readonly labels: Readonly<Record<string, string>>;
   /** Differs between wrappers that validate differently. */
   readonly build: string;
   /** The namespaces that the wrapper passes on, as `app/namespace`. */
@@ -61,18 +74,35 @@ export interface ReportLink {
   /** Set when the command gets them only as these variables. */
   readonly variables?: VariableOptions | undefined;
   readonly restartRules: RestartRules;
+  /** The keys for which the wrapper restarts the command. Absent without `--restart`. */
+  readonly restartsFor?: RestartRules | undefined;
+  readonly socket: string;
+  /** For processes that have not joined. On `socket`, they would be members that never start. */
+  readonly counterSocket: string;
   /** The wrapper's `--cache-dir`. */
-  readonly cacheDir: string | undefined;
+  readonly cacheDir?: string | undefined;
   /** How long the wrapper can take to decide on a release. */
   readonly decisionMs: number;
-  decisions(): Decisions;
-  onDecision(listener: () => void): void;
-  /** Resolves after `start`, when the application has all its classes and health checks. */
-  readonly started: Promise<void>;
-  start(): void;
-  send(row: string): void;
-  /** Names the releases that the application rejects, so that the next start does not get them as variables. */
-  reject(identities: readonly string[]): void;
-  serve(handler: CheckHandler): void;
-  close(): void;
+  /** A wrapper of 0.6.0 lacks it, and treats every member's row as the end of a start. */
+  readonly readsAssumesUp?: true;
+}
+
+/** The `conclave run` through which a client reports. */
+export interface JoinedWrapper extends SharedInstance {
+  /** False for a client that may belong to a short script. */
+  readonly joinsAtOnce: boolean;
+  /** Undefined until the wrapper's first message. It completes if the wrapper cannot be reached. */
+  readonly decisions$: BehaviorSubject<Decisions | undefined>;
+}
+
+/** The command of `conclave run`, as the wrapper's own client sees it. */
+export interface WrappedCommand {
+  /** Set when the documents that the client requests reach the command only as these variables. */
+  readonly variables?: VariableOptions | undefined;
+  /** The keys that the command gets only at a restart. */
+  readonly restartRules?: RestartRules;
+  /** Set when a validator applies releases. True when the command has run with the last one that it has accepted. */
+  readonly hasRun?: () => boolean;
+  /** The processes in the command that belong to this instance. */
+  readonly members?: ReportMembers | undefined;
 }

@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { encodeSegment } from '@conclave/config-model';
+import { decodeTextLeniently, encodeSegment } from '@conclave/config-model';
 import { join, resolve } from 'node:path';
 import { type ConfigWarningCode, type OnConfigWarning, processWarning } from '../base/config-warning.js';
 import { InvalidArgumentError } from '../base/errors.js';
@@ -7,7 +7,7 @@ import { type CacheFiles, nodeCacheFiles } from './cache-files.js';
 import { decodeCachedState, encodeCachedState, type SecretHandling } from './cache-format.js';
 import { type CachedState, type CacheStore, type PinnedState } from './cache-store.js';
 import { DefaultFolder, UntrustedFolderError } from './default-folder.js';
-import { decodePinned, pinnedText } from './pinned-format.js';
+import { decodePinned } from './pinned-format.js';
 import { checkOptionNames, namesOf } from '../base/unknown-options.js';
 
 export interface FileCacheOptions {
@@ -117,7 +117,7 @@ class FileCache implements CacheStore {
     try {
       const file = await this.read(path);
       if (file === undefined) this.pins.delete(path);
-      else this.pins.set(path, { state: decodePinned(pinnedText(file), path) });
+      else this.pins.set(path, { state: decodePinned(decodeTextLeniently(file), path) });
     } catch (error) {
       this.keepPin(path, messageOf(error));
     }

@@ -1,17 +1,7 @@
-import { decodeText } from '@conclave/config-model';
 import stripJsonComments from 'strip-json-comments';
 import { type PinnedState } from './cache-store.js';
 
 const pinnedVersion = 1;
-
-/** Decodes such a file. Invalid bytes are replaced, so that a comment in a legacy encoding does not disable it. */
-export function pinnedText(bytes: Uint8Array): string {
-  try {
-    return decodeText(bytes);
-  } catch {
-    return new TextDecoder().decode(bytes);
-  }
-}
 
 /**
  * Parses a file that an operator wrote by hand: `{ "version": 1, "entries": { "<name>": <value>, … } }`.

@@ -39,7 +39,7 @@ export class Locks {
    * ```ts
    * import { createClient, op } from '@conclave/client';
    *
-   * await using client = createClient({ endpoints: ['127.0.0.1:2379'] });
+   * await using client = createClient();
    *
    * // `await using` releases the lock at the end of the scope.
    * await using lock = await client.locks.mutex('invoice-number').acquire({ wait: '5s' });
@@ -75,7 +75,7 @@ export class Locks {
    * ```ts
    * import { createClient } from '@conclave/client';
    *
-   * const client = createClient({ endpoints: ['127.0.0.1:2379'] });
+   * const client = createClient();
    *
    * // At most three exports run at a time, across all instances.
    * const slots = client.locks.semaphore('exports', { limit: 3 });

@@ -15,6 +15,7 @@ import {
   isUpManual,
   namespaceName,
   settingsOf,
+  shownName,
 } from './model/config-options.js';
 import { ConfigReader } from './admitting/config-reader.js';
 import { type ConfigRef } from './serving/config-ref.js';
@@ -22,6 +23,7 @@ import { Declarations } from './serving/declarations.js';
 import { type DocumentView, type NamespaceStatus } from './model/document-view.js';
 import { FreezeWatch, firstWithin } from './admitting/freeze-watch.js';
 import { type HealthCheck } from './reporting/health-checks.js';
+import { InlineClasses } from './model/inline-classes.js';
 import { KnownSecrets } from './model/known-secrets.js';
 import { plainValue } from './serving/plain-keys.js';
 import { attachInternals } from './config-internals.js';
@@ -40,7 +42,8 @@ import { type ValidatorOptions, Validators } from './admitting/validators.js';
 import { awaitWrapperCheck } from './admitting/wrapper-check.js';
 import { type ConfigValidator } from './model/config-validator.js';
 import { type Configs, type LiveOptions } from './configs.js';
-import { InstanceReporter, type ReportingContext } from './reporting/instance-reporter.js';
+import { type ReportingContext } from './reporting/client-report.js';
+import { ClientReporter } from './reporting/client-reporter.js';
 import { DocumentStreams } from './serving/document-streams.js';
 import { warnOfUnusedOverrides } from './serving/unused-overrides.js';
 import { ViewDelivery } from './serving/view-delivery.js';
@@ -64,16 +67,19 @@ export class ClientConfigs implements Configs {
   private readonly settings: ConfigSettings | undefined;
   private readonly validators: Validators;
   private readonly declarations = new Declarations();
+  private readonly inlineClasses = new InlineClasses();
   private readonly startup: StartupValues;
   private readonly outcomes: Outcomes;
   private readonly handlers: ChangeHandlers;
   private readonly resources: Resources;
-  private readonly reporter: InstanceReporter;
+  private readonly reporter: ClientReporter;
   private readonly classes: ClassRefs;
   private readonly delivery: ViewDelivery;
   /** For `client.schedules`. */
   readonly forJobs: ConfigForJobs;
   private readonly subscriptions = new Subscription();
+  /** The `app/namespace` of each name that has a document, because ConfigService looks it up on every read. */
+  private readonly fullNames = new Map<string, string>();
   private reading: Reading | undefined;
   private readonly closed = new Stop();
 
@@ -87,9 +93,9 @@ export class ClientConfigs implements Configs {
     options: ConfigOptions | undefined,
   ) {
     const secrets = new KnownSecrets();
-    if (isUpManual(options?.start)) context.phase.defer();
     this.validators = new Validators(context.clock, secrets, context.phase);
     this.settings = options && settingsOf(options, context.warn);
+    if (isUpManual(options?.start) || this.settings?.wiring.role === 'module') context.phase.defer();
     this.startup = new StartupValues(this.settings, (name) => this.reading?.reader.startupView(name));
     this.outcomes = new Outcomes({
       clock: context.clock,
@@ -116,7 +122,7 @@ export class ClientConfigs implements Configs {
       },
     }));
     const rotations = new Rotations(resources, new SecretCopies(() => this.readValues()));
-    this.reporter = new InstanceReporter(context, {
+    this.reporter = new ClientReporter(context, {
       ...{ ...parts, resources, rotations },
       values: () => this.outcomes.requested.flatMap(({ name }) => this.usedView(name)?.values ?? []),
       classes: () => this.classes,
@@ -124,6 +130,7 @@ export class ClientConfigs implements Configs {
     });
     attachInternals(this, {
       ...{ startup, outcomes, resources, rotations, handlers: this.handlers, clock: context.clock },
+      liveSource: settings?.wiring.liveSource,
       work: this.reporter.work,
       mayCount: settings?.report === true && settings.countRequests,
       isCounting: () => this.reporter.isCounting,
@@ -167,7 +174,7 @@ export class ClientConfigs implements Configs {
     };
     this.subscriptions.add(this.context.coordinationChanges$.subscribe(report));
     // `conclave run` waits for the row of a client that has joined it, even if that reads nothing.
-    if (settings.wiring.link !== undefined) report();
+    if (settings.wrapper?.joinsAtOnce === true) report();
   }
 
   private onUp(): void {
@@ -180,9 +187,16 @@ export class ClientConfigs implements Configs {
     return this.settings && { app: this.settings.app, env: this.settings.env };
   }
 
-  async ref<C extends object>(configClass: ConfigClassRef<C>): Promise<ConfigRef<C>> {
+  async ref<C extends object>(source: ConfigClassRef<C> | string, shape?: unknown): Promise<ConfigRef<C>> {
+    const configClass = typeof source === 'string' ? this.inlineClass<C>(source, shape) : source;
     const ref = this.classes.ref(configClass);
     return heldUntil(this.context.holder, () => ref);
+  }
+
+  private inlineClass<C extends object>(namespace: string, shape: unknown): ConfigClassRef<C> {
+    const { settings } = this.use().reader;
+    const shown = shownName(settings, namespaceName(settings, namespace));
+    return this.inlineClasses.of(shown, shape) as ConfigClassRef<C>;
   }
 
   current(namespace: string): DocumentView | undefined {
@@ -197,7 +211,12 @@ export class ClientConfigs implements Configs {
 
   private peek(namespace: string): DocumentView | undefined {
     const reader = this.reading?.reader;
-    return reader && this.usedView(namespaceName(reader.settings, namespace));
+    if (reader === undefined) return undefined;
+    const known = this.fullNames.get(namespace);
+    const name = known ?? namespaceName(reader.settings, namespace);
+    const view = this.usedView(name);
+    if (known === undefined && view !== undefined) this.fullNames.set(namespace, name);
+    return view;
   }
 
   /** The accepted view, in which restart-only keys have their values from the start. @param name as `app/namespace`. */
@@ -224,7 +243,7 @@ export class ClientConfigs implements Configs {
 
   /** A subscriber can read every key, unless it only turns the documents into variables, which it has declared. */
   private declareSnapshot(): void {
-    if (this.settings?.wiring.variables !== undefined) return;
+    if (this.settings?.wiring.command?.variables !== undefined) return;
     for (const { name } of this.reading?.reader.asked ?? []) this.declareWholeDocument(name);
   }
 
@@ -340,9 +359,9 @@ export class ClientConfigs implements Configs {
         reader.asked.every(
           ({ name, accepted }) => !accepted || delivery.withheld(name, accepted).length === 0,
         ),
-      isWorking: settings.wiring.hasRun ?? (() => outcomes.isWorking),
+      isWorking: settings.wiring.command?.hasRun ?? (() => outcomes.isWorking),
     });
-    if (settings.wiring.link !== undefined) awaitWrapperCheck(settings.wiring.link, this.validators, reader);
+    if (settings.wrapper !== undefined) awaitWrapperCheck(settings.wrapper, this.validators, reader);
     const freezes = new FreezeWatch(context, reader);
     const streams = new DocumentStreams({
       ...{ reader, freezes, classes, declarations, startup, outcomes },

@@ -3,6 +3,7 @@ import { type WorkRecorder } from '../base/request-source.js';
 import { type Clock } from '../base/runtime.js';
 import { type Configs } from './configs.js';
 import { type DocumentView } from './model/document-view.js';
+import { type LiveSource } from './model/variable-source.js';
 import { type Resources } from './resources/resources.js';
 import { type Rotations } from './resources/rotations.js';
 import { type ChangeHandlers } from './serving/change-handlers.js';
@@ -13,6 +14,8 @@ import { type StartupValues } from './serving/startup-values.js';
 export interface ConfigInternals {
   readonly clock: Clock;
   readonly startup: StartupValues;
+  /** Undefined without live variables. */
+  readonly liveSource: LiveSource | undefined;
   readonly outcomes: Outcomes;
   readonly handlers: ChangeHandlers;
   readonly resources: Resources;

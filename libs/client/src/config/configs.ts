@@ -2,6 +2,7 @@ import { type Observable } from 'rxjs';
 import { type Duration } from '../base/duration.js';
 import { type Codec } from '../watch/state.js';
 import { type ConfigClassRef } from './model/config-class.js';
+import { type CheckedShape, type ConfigValueOf } from './model/inline-classes.js';
 import { type Resource, type ResourceOptions } from './resources/resource.js';
 import { type ConfigChangeHandler } from './serving/change-handler.js';
 import { type OnChangeOptions } from './serving/change-handlers.js';
@@ -31,6 +32,29 @@ export interface Configs {
    */
   readonly status$: Observable<ReadonlyMap<string, NamespaceStatus>>;
   /**
+   * Reads a namespace, and returns a reference whose `value` follows every valid release. Each default value declares the
+   * type of its key, and a release with a value that does not convert to it is rejected. For other rules, pass a Standard
+   * Schema, such as one of Zod, instead. Equal defaults, or the same schema, share one ref.
+   *
+   * @throws ConfigInvalidError, ConfigUnavailableError, InvalidArgumentError, ClosedError (rejects).
+   *
+   * @example
+   * ```ts
+   * import { createClient } from '@conclave/client';
+   *
+   * const client = createClient();
+   * const billing = await client.config.ref('billing', { retry: { max: 3 } });
+   *
+   * // Read `value` on each use, so that a new release takes effect without a restart.
+   * export const mayRetry = (attempt: number): boolean => attempt <= billing.value.retry.max;
+   * billing.current$.subscribe(({ retry }) => console.log('retry.max is', retry.max));
+   * ```
+   */
+  ref<Shape extends object>(
+    namespace: string,
+    defaultsOrSchema: Shape & CheckedShape<Shape>,
+  ): Promise<ConfigRef<ConfigValueOf<Shape>>>;
+  /**
    * Loads a config class, and returns a reference whose `value` follows every valid release. All callers share one ref.
    * Resolves when the store has responded, or with the fallback that `start.mode` allows.
    *
@@ -47,7 +71,7 @@ export interface Configs {
    *   properties: { timeoutMs: { path: 'http.timeoutMs', default: 2000 } },
    *   schema: z.object({ timeoutMs: z.coerce.number().int().positive() }),
    * });
-   * const client = createClient({ config: { app: 'shop', env: 'prod' } });
+   * const client = createClient();
    * const billing = await client.config.ref(Billing);
    *
    * export function fetchInvoice(id: string): Promise<Response> {
@@ -114,7 +138,7 @@ export interface Configs {
    *   namespace: 'http',
    *   schema: z.object({ maxConnections: z.coerce.number().int().positive().default(1000) }),
    * });
-   * const client = createClient({ config: { app: 'shop', env: 'prod' } });
+   * const client = createClient();
    * const server = createServer((_request, response) => response.end('ok')).listen(3000);
    *
    * client.config.onChange(
@@ -146,7 +170,7 @@ export interface Configs {
    * import { z } from 'zod';
    *
    * const Cache = configClass({ name: 'Cache', namespace: 'cache', schema: z.object({ url: z.string() }) });
-   * const client = createClient({ config: { app: 'shop', env: 'prod' } });
+   * const client = createClient();
    *
    * const cache = await client.config.resource(await client.config.ref(Cache), {
    *   name: 'redis',

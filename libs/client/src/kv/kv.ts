@@ -111,7 +111,7 @@ export class Kv {
    * ```ts
    * import { compare, createClient, op } from '@conclave/client';
    *
-   * await using client = createClient({ endpoints: ['127.0.0.1:2379'] });
+   * await using client = createClient();
    *
    * // Reserve a username, unless it is taken.
    * const { succeeded } = await client.kv

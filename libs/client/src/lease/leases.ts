@@ -65,7 +65,7 @@ export interface Leases {
    * import { hostname } from 'node:os';
    * import { createClient } from '@conclave/client';
    *
-   * const client = createClient({ endpoints: ['127.0.0.1:2379'] });
+   * const client = createClient();
    *
    * // If this process crashes, the lease expires and the store deletes the key.
    * const lease = await client.leases.grant({ ttl: '10s' });

@@ -43,7 +43,7 @@ const optionNames = namesOf<LivePoolOptions<unknown, unknown>>()({
  * import { z } from 'zod';
  *
  * const Database = configClass({ name: 'Database', namespace: 'database', schema: z.object({ url: z.string() }) });
- * const client = createClient({ config: { app: 'shop', env: 'prod' } });
+ * const client = createClient();
  *
  * const pool = await livePgPool(client, Database, {
  *   driver: pg,
@@ -80,7 +80,7 @@ export async function livePgPool<Driver extends { readonly Pool: new (options: n
  * import { z } from 'zod';
  *
  * const Database = configClass({ name: 'Database', namespace: 'database', schema: z.object({ url: z.string() }) });
- * const client = createClient({ config: { app: 'shop', env: 'prod' } });
+ * const client = createClient();
  *
  * const pool = await liveMysqlPool(client, Database, { driver: mysql, pool: { connectionLimit: 10 } });
  * await pool.promise().query('UPDATE orders SET total = ? WHERE id = ?', [120, 7]);

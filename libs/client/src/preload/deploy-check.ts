@@ -1,7 +1,7 @@
 import { type ConnectionUrl, likelySecrets } from '@conclave/config-model';
 import { resolve } from 'node:path';
 import { ConfigInvalidError, InvalidArgumentError } from '../base/errors.js';
-import { type ConclaveClient, createClient } from '../client.js';
+import { type ConclaveClient, assembleClient } from '../client.js';
 import { type ConfigClassRef, DeclarationError } from '../config/model/config-class.js';
 import { internal, type InternalConfigOptions } from '../config/model/config-options.js';
 import { KnownSecrets } from '../config/model/known-secrets.js';
@@ -158,7 +158,7 @@ function readingClient(options: ConnectionOptions): ConclaveClient {
     [internal]: { ignoresGray: true },
   };
   const hasApp = (options.app ?? connectionUrlOf(options)?.app) !== undefined;
-  return createClient({
+  return assembleClient({
     ...picked(options, ['endpoints', 'auth', 'tls', 'keyPrefix']),
     ...(hasApp && { config }),
     onWarning: ({ code, message }) => void (code === 'release-rejected' || warn(message)),

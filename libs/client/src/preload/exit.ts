@@ -1,5 +1,5 @@
 import { nodeRuntime } from '../base/runtime.js';
-import { reportsOfProcess } from '../config/reporting/report-group.js';
+import { processInstances, stopApplications } from '../instance/process-instances.js';
 import { isHandled, listenFirst, stopSignals, stopState } from '../process/stop-signals.js';
 import { holdStopSignals } from './held-signals.js';
 
@@ -37,15 +37,18 @@ export function closeAtExit({ close, signalled }: ExitContext): () => boolean {
     stopState.isSignalled = true;
     signalled();
     const closed = close();
-    for (const report of reportsOfProcess()) report.stop();
-    return Promise.allSettled([closed, ...reportsOfProcess().flatMap((report) => report.announcement ?? [])]);
+    stopApplications();
+    return Promise.allSettled([
+      closed,
+      ...[...processInstances].flatMap(({ announcement }) => announcement ?? []),
+    ]);
   };
   const onTerminate = (signal: NodeJS.Signals): void => {
     const announced = announce();
     // Nest's shutdown hooks end by repeating the signal, which must not interrupt the closing.
     if (isHandled(signal)) return process.nextTick(() => listenFirst(signal, onTerminate));
     // Any listener disables the default, so the signal is repeated. Locks stay held, because their work still runs.
-    const closed = reportsOfProcess().map((report) => report.close(true));
+    const closed = [...processInstances].map((instance) => instance.close());
     void waitFor([announced, ...closed]).then(() => process.kill(process.pid, signal));
   };
   process.once('beforeExit', () => {

@@ -1,9 +1,11 @@
 import { type VariableOptions } from '@conclave/config-model';
 import { createHash } from 'node:crypto';
+import { InvalidArgumentError } from '../base/errors.js';
+import { sdkVersion } from '../base/sdk-version.js';
 import { type StartupDocument } from '../base/shared-report.js';
 import { shownName } from '../config/model/config-options.js';
 import { type DocumentView } from '../config/model/document-view.js';
-import { type Loading, type Predecessor, type Preloaded, type Reporter } from '../config/model/preloaded.js';
+import { type Loading, type Preloaded, type PreloadReader } from '../config/model/preloaded.js';
 import { startupDocuments } from '../config/receiving/startup-release.js';
 import { type Rejections } from './rejections.js';
 import { type Documents, type Variables } from './variables.js';
@@ -15,7 +17,8 @@ export interface InstanceContext {
   readonly appKey: () => string | undefined;
   readonly rejections: Rejections;
   readonly loading?: Loading | undefined;
-  /** Called when the application has closed its last client. */
+  readonly quietMs?: number;
+  /** Called when the application has closed the last client of an instance. */
   readonly abandoned: () => void;
   /** Closes the preload's own client. */
   readonly close: () => void;
@@ -23,6 +26,7 @@ export interface InstanceContext {
 
 /** Connects the variables to the clients of this process. */
 export class PreloadedInstance implements Preloaded {
+  readonly version = sdkVersion;
   readonly app: string;
   readonly env: string;
   readonly endpoints: readonly string[];
@@ -32,12 +36,10 @@ export class PreloadedInstance implements Preloaded {
   readonly hasSchema: boolean;
   readonly schemaId: string | undefined;
   readonly loading: Loading | undefined;
+  readonly quietMs: number;
   isTool = false;
-  private own: Reporter | undefined;
-  /** The open clients of the application. */
-  private readonly clients = new Set<Reporter>();
-  /** The one that has the newest values. It may have closed. */
-  private newest: Reporter | undefined;
+  hasWarnedOfAuth = false;
+  reader?: PreloadReader;
 
   constructor(
     private readonly variables: Variables,
@@ -46,6 +48,7 @@ export class PreloadedInstance implements Preloaded {
     const { plan } = variables;
     ({ app: this.app, env: this.env, endpoints: this.endpoints, namespaces: this.namespaces } = plan);
     this.loading = context.loading;
+    this.quietMs = context.quietMs ?? 0;
     this.permitted = plan.variables;
     this.signature = JSON.stringify([plan.variables, plan.required, context.schema]);
     this.hasSchema = context.schema !== undefined;
@@ -110,34 +113,21 @@ export class PreloadedInstance implements Preloaded {
     return this.variables.overriddenPaths(name, view);
   }
 
-  attach(reporter: Reporter): Predecessor | undefined {
-    const { own, newest } = this;
-    if (this.clients.size === 0) this.newest = reporter;
-    if (own === undefined) return void (this.own = reporter);
-    this.clients.add(reporter);
-    if (newest !== own || this.isTool) return undefined;
-    own.pause();
-    return { startedAt: own.startedAt, close: this.context.close };
+  onInstanceClosed(): void {
+    if (!this.isTool) this.context.abandoned();
   }
 
-  detach(reporter: Reporter): void {
-    if (this.clients.delete(reporter) && this.clients.size === 0 && !this.isTool) this.context.abandoned();
+  closeClient(): void {
+    this.context.close();
   }
 
-  /** Returns true if no client reports the process. The next reporter then counts as the preload's own. */
-  reclaim(): boolean {
-    if (this.clients.size > 0 || this.newest === this.own) return false;
-    this.own = undefined;
-    return true;
-  }
-
-  /** The application may exit at once, as a migration does, and the next start may meet an outage. */
-  async saveCache(): Promise<void> {
-    await this.own?.saveCache();
-  }
-
-  /** The cache states that record a successful exit. They come from the client that has the newest values. */
-  finish(): ReturnType<Reporter['finish']> {
-    return this.newest?.finish() ?? [];
+  /**
+   * Only an SDK of 0.6.0 calls this. It cannot replace the preload's client, which would then cache releases that the
+   * application rejects.
+   */
+  attach(): never {
+    throw new InvalidArgumentError(
+      'the application uses @conclave/client 0.6.0, which is too old for the preload of this process; upgrade every copy that "npm ls @conclave/client" lists, or load @conclave/client/register from the same installation as the application',
+    );
   }
 }

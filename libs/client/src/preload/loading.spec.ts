@@ -5,9 +5,9 @@ import { FakeCenter } from '../config/testing/fake-center.js';
 import { planOf } from '../process/process-plan.js';
 import { VirtualClock } from '../testing/virtual-clock.js';
 import { PreloadedInstance } from './instance.js';
-import { LoadingPeriod } from '../config/reporting/loading-period.js';
+import { LoadingPeriod } from '../instance/loading-period.js';
 import { Rejections } from './rejections.js';
-import { renewWhileBlocked } from '../config/reporting/standby-renewals.js';
+import { renewWhileBlocked } from '../instance/standby-renewals.js';
 import { type PreloadPlan, Variables } from './variables.js';
 
 /** The main thread has its own clock, so that it can be blocked while the store and the standby thread run. */
@@ -49,7 +49,7 @@ async function start({ isPreload = false, allowsThreads = true } = {}) {
     instanceId: 'pod',
     cache: false,
     start: { up: 'manual' },
-    [internal]: { preloaded, ...(isPreload && { isPreload }) },
+    [internal]: { preloaded, ...(isPreload && { role: 'preload' }) },
   };
   center.publish({ env: { content: 'a: 1' } });
   const client = center.world.client('', main, config);

@@ -1,7 +1,7 @@
 import { subscribe } from 'node:diagnostics_channel';
 import { type Loading } from '../config/model/preloaded.js';
-import { LoadingPeriod } from '../config/reporting/loading-period.js';
-import { processClock } from '../config/reporting/standby-renewals.js';
+import { LoadingPeriod } from '../instance/loading-period.js';
+import { processClock } from '../instance/standby-renewals.js';
 import { startThread } from './thread.js';
 
 /** Keeps the reports of this process alive until it listens, its application is up, or the time limit has passed. */

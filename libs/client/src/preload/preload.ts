@@ -4,9 +4,10 @@ import { type ClientWarning } from '../base/host.js';
 import { type CacheStore } from '../cache/cache-store.js';
 import { fileCache } from '../cache/file-cache.js';
 import { saveAtExit } from '../cache/save-at-exit.js';
-import { assembleClient, createClient } from '../client.js';
+import { assembleClient } from '../client.js';
 import { internal, type InternalConfigOptions } from '../config/model/config-options.js';
-import { setPreloaded } from '../config/model/preloaded.js';
+import { isPrintedByPreload, setPreloaded } from '../config/model/preloaded.js';
+import { instancesOf } from '../instance/process-instances.js';
 import { filesIn } from '../process/application-files.js';
 import { removeInherited, stopIgnoringUrl } from '../process/marks.js';
 import { planOf } from '../process/process-plan.js';
@@ -82,7 +83,12 @@ async function load(
   { role, isInline }: PreloadedProcess,
 ): Promise<void> {
   const { app, env } = variables.plan;
-  const { onWarning, printWarnings } = heldWarnings();
+  const { hold, printWarnings } = heldWarnings();
+  const onWarning = (warning: ClientWarning): void => {
+    if (isPrintedByPreload(warning)) return;
+    if (warning.code === 'auth-not-enabled') instance.hasWarnedOfAuth = true;
+    hold(warning);
+  };
   const cache = fileCache({ onWarning });
   const rejections = new Rejections(cache, ['rejected', env, app]);
   await rejections.load();
@@ -90,7 +96,7 @@ async function load(
   const close = (): Promise<void> => client.close({ drain: closeMs });
   let isExiting = (): boolean => true;
   const resume = (): void => {
-    if (isExiting() || !instance.reclaim()) return;
+    if (isExiting() || instancesOf(instance).length > 0) return;
     // Without a cache, because it cannot know which releases the application's classes reject.
     client = assembleClient({ onWarning, ...connection, config: { ...connection.config, cache: false } });
     client.config.status$.subscribe().unsubscribe();
@@ -100,23 +106,24 @@ async function load(
     appKey: () => appKeyFor(url, { app, env }),
     rejections,
     loading: role === 'instance' ? beginLoading() : undefined,
+    quietMs: role === 'tool' ? neverMs : isInline ? probeMs : 0,
     abandoned: () => nodeRuntime.clock.setTimer(resumeMs, resume),
     close: () => void close(),
   });
   setPreloaded(instance);
-  const quietMs = role === 'tool' ? neverMs : isInline ? probeMs : 0;
   const start = { timeout: startTimeout() };
   const identity = role === 'instance' && !isInline ? thisProcess() : undefined;
-  const wiring = { quietMs, process: identity, isPreload: true } as const;
+  const wiring = { role: 'preload', process: identity } as const;
   const config: InternalConfigOptions = { app, env, cache, start, [internal]: wiring };
   // The application may remove the URL from its environment.
   const connection = resolveOptions({ config });
-  let client = createClient({ onWarning, config });
+  let client = assembleClient({ onWarning, config });
   try {
     const documents = await firstDocuments(client, variables.plan).finally(() => variables.checkSchema());
     await variables.apply(documents);
+    // The application may exit at once, as a migration does, and the next start may meet an outage.
     if ([...documents.values()].some(({ freshness }) => freshness.kind === 'live'))
-      await instance.saveCache();
+      await instance.reader?.saveCache();
   } catch (error) {
     printWarnings('cache-unusable');
     await close();
@@ -140,7 +147,8 @@ async function load(
  */
 function confirmOnSuccess(cache: CacheStore, instance: PreloadedInstance): () => void {
   const onExit = (code: number): void => {
-    if (Number(code) === 0) for (const [id, state] of instance.finish()) saveAtExit(cache, id, state);
+    if (Number(code) === 0)
+      for (const [id, state] of instance.reader?.finish() ?? []) saveAtExit(cache, id, state);
   };
   process.once('exit', onExit);
   return () => void process.off('exit', onExit);
@@ -148,12 +156,12 @@ function confirmOnSuccess(cache: CacheStore, instance: PreloadedInstance): () =>
 
 /** Holds warnings back until the start has succeeded. Its error repeats them, except why a cache was not used. */
 function heldWarnings(): {
-  readonly onWarning: (warning: ClientWarning) => void;
+  readonly hold: (warning: ClientWarning) => void;
   readonly printWarnings: (only?: ClientWarning['code']) => void;
 } {
   let held: ClientWarning[] | undefined = [];
   return {
-    onWarning: (warning) => void (held?.push(warning) ?? warn(warning.message)),
+    hold: (warning) => void (held?.push(warning) ?? warn(warning.message)),
     printWarnings: (only) => {
       for (const { code, message } of held ?? []) if (code === (only ?? code)) warn(message);
       if (only === undefined) held = undefined;

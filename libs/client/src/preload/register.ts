@@ -20,10 +20,11 @@ if (isMainThread) {
   } else if (role !== 'none') {
     const isInline =
       facts.script === '' || process.execArgv.some((flag) => /^(-p?e|-p|--eval|--print)(=|$)/.test(flag));
-    // Launchers and tests do not wait for the SDK to load.
-    const loading = import('./preload.js');
+    const caching = import('./compile-cache.js');
     if (!hasPreloadFlag()) exitAtEarlyRead();
-    await (await loading).preload({ role, isInline, pm2 });
+    (await caching).cacheCompiledCode();
+    // Launchers and tests do not wait for the SDK to load. It loads after the check above, because its libraries read variables.
+    await (await import('./preload.js')).preload({ role, isInline, pm2 });
   } else if (process.env['CONCLAVE_RUN_INSTANCE'] !== undefined) {
     const environment = { ...process.env, CONCLAVE_PRELOAD: undefined };
     if (roleOf({ ...facts, environment }) === 'instance') (await import('./run-requests.js')).countForRun();

@@ -1,7 +1,7 @@
 import { parentPort } from 'node:worker_threads';
 import { type KvStore } from '../base/kv-store.js';
 import { type ConclaveClient } from '../client.js';
-import { processClock, renewWhileBlocked, type SharedLease } from '../config/reporting/standby-renewals.js';
+import { processClock, renewWhileBlocked, type SharedLease } from '../instance/standby-renewals.js';
 import { type StandbyTask, type ThreadData } from './thread.js';
 
 /** Each task loads only its own code, because the main thread waits for it. */
@@ -11,8 +11,8 @@ export async function runTask({ conclaveTask: task }: ThreadData): Promise<void>
 }
 
 async function connect(): Promise<ConclaveClient> {
-  const { createClient } = await import('../client.js');
-  return createClient({ onWarning: () => undefined });
+  const { assembleClient } = await import('../client.js');
+  return assembleClient({ onWarning: () => undefined });
 }
 
 /** Most starts need no renewal, so the SDK loads and connects only for the first. */

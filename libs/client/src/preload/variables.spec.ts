@@ -4,7 +4,7 @@ import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { type ConclaveClient } from '../client.js';
 import { configClass } from '../config/model/config-class.js';
 import { internal, type InternalConfigOptions } from '../config/model/config-options.js';
-import { RowPlacement } from '../config/reporting/row-placement.js';
+import { RowPlacement } from '../instance/row-placement.js';
 import { FakeCenter } from '../config/testing/fake-center.js';
 import { firstDocuments } from './application.js';
 import { PreloadedInstance } from './instance.js';
@@ -67,9 +67,13 @@ async function preload(
   const options: Partial<InternalConfigOptions> = { report: true, [internal]: { preloaded } };
   const client = (instanceId = 'pod-1', overrideFile?: string): ConclaveClient =>
     center.client({ ...options, instanceId, ...(overrideFile && { overrideFile }) });
-  const own = client();
+  const ownOptions: Partial<InternalConfigOptions> = {
+    report: true,
+    [internal]: { preloaded, role: 'preload' },
+  };
+  const own = center.client(ownOptions);
   await variables.apply(await firstDocuments(own, variables.plan));
-  await preloaded.saveCache();
+  await preloaded.reader?.saveCache();
   const { CONCLAVE_PRELOADED: _marks, ...values } = environment;
   return { values, own, client, preloaded };
 }
@@ -287,7 +291,7 @@ describe("an application's own client", () => {
       const runTask = async (isSuccessful: boolean): Promise<unknown> => {
         const { values, own, preloaded } = await preload();
         await own.close();
-        for (const [id, state] of isSuccessful ? preloaded.finish() : [])
+        for (const [id, state] of isSuccessful ? preloaded.reader!.finish() : [])
           await center.cache.save(
             id,
             typeof state === 'function' ? state((await center.cache.load(id))!) : state,

@@ -1,4 +1,4 @@
-import { parseEnvFile } from '@conclave/config-model';
+import { decodeTextLeniently, parseEnvFile } from '@conclave/config-model';
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 
@@ -8,19 +8,13 @@ export type ReadFile = (path: string) => string | undefined;
 export function filesIn(root: string): ReadFile {
   return (path) => {
     try {
-      return decoded(readFileSync(resolve(root, path)));
+      return decodeTextLeniently(readFileSync(resolve(root, path)));
     } catch (error) {
       // A Python environment is often a folder named `.env`.
       if (['ENOENT', 'EISDIR'].includes((error as { code?: string }).code ?? '')) return undefined;
       throw error;
     }
   };
-}
-
-/** Windows PowerShell writes UTF-16. */
-function decoded(bytes: Uint8Array): string {
-  const encoding = bytes[0] === 0xff && bytes[1] === 0xfe ? 'utf-16le' : 'utf-8';
-  return new TextDecoder(encoding).decode(bytes);
 }
 
 /**

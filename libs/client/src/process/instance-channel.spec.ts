@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
-import { instanceVariable, type SharedInstance, sharedInstanceIn } from './instance-channel.js';
+import { type SharedInstance } from '../base/shared-report.js';
+import { instanceVariable, sharedInstanceIn } from './instance-channel.js';
 
 const shared: SharedInstance = {
   app: 'shop',

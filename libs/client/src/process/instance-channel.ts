@@ -1,6 +1,4 @@
-import { type RestartRules, type VariableOptions } from '@conclave/config-model';
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
-import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -8,11 +6,11 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { type Clock, nodeRuntime, type Timer } from '../base/runtime.js';
 import {
-  type CheckHandler,
   type Decisions,
-  type ReportLink,
+  type HttpPorts,
   type ReportMember,
   type ReportMembers,
+  type SharedInstance,
 } from '../base/shared-report.js';
 import { unsupportedVersionError } from '../base/unsupported-version.js';
 import { type Environment } from './marks.js';
@@ -20,34 +18,21 @@ import { type Environment } from './marks.js';
 /** Tells an SDK in the command of `conclave run` which instance it belongs to. */
 export const instanceVariable = 'CONCLAVE_RUN_INSTANCE';
 
-/** The command can have another version of the SDK, so later versions may only add to this and to the messages. */
-export interface SharedInstance {
-  readonly app: string;
-  readonly env: string;
-  readonly instanceId: string;
-  readonly labels: Readonly<Record<string, string>>;
-  readonly build: string;
-  readonly namespaces: readonly string[];
-  readonly variables?: VariableOptions | undefined;
-  readonly restartRules: RestartRules;
-  readonly socket: string;
-  /** For preloads, which only count requests. On `socket`, they would be members that never start. */
-  readonly counterSocket: string;
-  readonly cacheDir?: string | undefined;
-  readonly decisionMs: number;
-}
-
 /**
  * One JSON line: a member's live variables, row, rejections or clean exit, the wrapper's decisions, a request with `check`, or the
- * response with the same `id`.
+ * response with the same `id`. The two sides can have different versions, so later ones may only add fields.
  */
-interface Message {
+export interface Message {
   readonly live?: readonly string[];
   readonly row?: string;
   readonly rejected?: readonly string[];
   readonly isFinished?: true;
   /** A counter's process has accepted a connection. */
   readonly isServing?: true;
+  /** A counter's ports, in its first message and after each change. An SDK of 0.6.0 sends none. */
+  readonly ports?: HttpPorts;
+  /** See {@link ReportMember.assumesUp}. */
+  readonly assumesUp?: boolean;
   readonly decisions?: Decisions;
   readonly id?: number;
   readonly check?: string;
@@ -72,7 +57,7 @@ export interface ChannelContext {
  * The side of `conclave run`. Its socket is in a folder that only this user can enter.
  *
  * Invariant: a member that disconnects is listed until another replaces it or `rejoinMs` have passed. The exception is
- * one of several that exits cleanly while the command keeps running.
+ * one that exits cleanly while the command keeps running, if it is one of several or has never reported a start.
  */
 export class InstanceChannel implements ReportMembers {
   readonly socket: string;
@@ -102,6 +87,11 @@ export class InstanceChannel implements ReportMembers {
   /** A process without a server gets no checks, because a start script can be blocked for as long as its child runs. */
   get counters(): readonly ReportMember[] {
     return [...this.counting].filter(({ isServing }) => isServing);
+  }
+
+  /** The ports of each preloaded process. Undefined for a process that has a server, but does not report its ports. */
+  get ports(): readonly (HttpPorts | undefined)[] {
+    return [...this.counting].filter(({ ports, isServing }) => ports ?? isServing).map(({ ports }) => ports);
   }
 
   get hasCounters(): boolean {
@@ -142,7 +132,8 @@ export class InstanceChannel implements ReportMembers {
     this.changed();
     socket.once('close', () => {
       this.connected.delete(member);
-      const isDone = member.isFinished && this.connected.size > 0 && !this.context.isRestarting();
+      const isOptional = this.connected.size > 0 || member.assumesUp === true;
+      const isDone = member.isFinished && isOptional && !this.context.isRestarting();
       if (!isDone) this.expectBack(member);
       this.changed();
     });
@@ -159,11 +150,12 @@ export class InstanceChannel implements ReportMembers {
     });
   }
 
-  private expectBack({ row, earlierRow }: ReportMember): void {
+  private expectBack({ row, earlierRow, assumesUp }: ReportMember): void {
     const { clock = nodeRuntime.clock, rejoinMs, dropped } = this.context;
     const member = {
       row: undefined,
       earlierRow: row ?? earlierRow,
+      assumesUp,
       request: () => Promise.resolve(undefined),
     };
     const timer = clock.setTimer(rejoinMs, () => {
@@ -185,6 +177,8 @@ class Member implements ReportMember {
   rejected: readonly string[] = [];
   isFinished = false;
   isServing = false;
+  ports: HttpPorts | undefined;
+  assumesUp: boolean | undefined;
   private readonly pending = new Map<number, (verdict: string | undefined) => void>();
   private requests = 0;
 
@@ -199,6 +193,8 @@ class Member implements ReportMember {
       this.rejected = message.rejected ?? this.rejected;
       this.isFinished ||= message.isFinished === true;
       this.isServing ||= message.isServing === true;
+      this.ports = message.ports ?? this.ports;
+      this.assumesUp = message.assumesUp ?? this.assumesUp;
       changed(message);
     });
     socket.once('close', () => {
@@ -226,54 +222,11 @@ export function sharedInstanceIn(environment: Readonly<Environment>): SharedInst
   return shared as SharedInstance | undefined;
 }
 
-/** The side of the command. @throws when the socket cannot be reached (rejects). */
-export async function joinInstance(
-  { socket: path, build, namespaces, variables, restartRules, cacheDir, decisionMs }: SharedInstance,
-  live: readonly string[] = [],
-): Promise<ReportLink> {
-  const socket = connect(path);
-  await once(socket, 'connect');
-  send(socket, { live });
-  let handler: CheckHandler | undefined;
-  let known: Decisions = {};
-  let decided = (): void => undefined;
-  onMessages(socket, ({ id, check = '', value = '', decisions }) => {
-    known = decisions ?? known;
-    if (decisions !== undefined) decided();
-    if (id === undefined) return;
-    void Promise.resolve(handler?.(check, value)).then((verdict) => send(socket, { id, verdict }));
-  });
-  const onExit = (code: number): void => void (code === 0 && send(socket, { isFinished: true }));
-  process.once('exit', onExit);
-  socket.once('close', () => process.off('exit', onExit));
-  let start = (): void => undefined;
-  let lastRejected: string | undefined;
-  return {
-    build,
-    namespaces,
-    variables,
-    restartRules,
-    cacheDir,
-    decisionMs,
-    decisions: () => known,
-    onDecision: (listener) => void (decided = listener),
-    started: new Promise((resolve) => (start = resolve)),
-    start,
-    send: (row) => send(socket, { row }),
-    reject: (rejected) => {
-      if (rejected.join() !== lastRejected) send(socket, { rejected });
-      lastRejected = rejected.join();
-    },
-    serve: (given) => void (handler = given),
-    close: () => {
-      send(socket, { isFinished: true });
-      socket.destroySoon();
-    },
-  };
-}
-
-/** The side of a preload in the command. Without a connection, its requests are not counted. */
-export function joinAsCounter(path: string, respond: (check: string) => string): void {
+/**
+ * The side of a preload in the command. Without a connection, its requests are not counted. Returns the function that
+ * sends its ports.
+ */
+export function joinAsCounter(path: string, respond: (check: string) => string): (ports: HttpPorts) => void {
   const socket = connect(path);
   const onConnection = (): void => {
     // Node 20 skips the next subscriber of a channel if one leaves during a message.
@@ -284,17 +237,18 @@ export function joinAsCounter(path: string, respond: (check: string) => string):
   onMessages(socket, ({ id, value = '' }) => {
     if (id !== undefined) send(socket, { id, verdict: respond(value) });
   });
+  return (ports) => send(socket, { ports });
 }
 
 /** The socket keeps neither process running. An error closes it, which both sides handle. */
-function onMessages(socket: Socket, listener: (message: Message) => void): void {
+export function onMessages(socket: Socket, listener: (message: Message) => void): void {
   socket.unref().on('error', () => undefined);
   createInterface({ input: socket })
     .on('error', () => undefined)
     .on('line', (line) => listener(parsed(line) ?? {}));
 }
 
-function send(socket: Socket, message: Message): void {
+export function send(socket: Socket, message: Message): void {
   socket.write(`${JSON.stringify(message)}\n`);
 }
 

@@ -60,8 +60,12 @@ export function checkTestMode(facts: ProcessFacts): void {
   );
 }
 
-/** `conclave run` sets `off` for its command, which is a deployment unless it is a known test runner. */
+/** With `NODE_ENV=test`, the command of `conclave run` is a deployment unless it is a known test runner. */
+export function isWrappedDeployment(facts: ProcessFacts): boolean {
+  return facts.environment['CONCLAVE_RUN_INSTANCE'] !== undefined && mayBeDeployment(facts);
+}
+
+/** `conclave run` sets `off` for its command, which must still connect. */
 function modeOf(facts: ProcessFacts): string | undefined {
-  const { CONCLAVE_RUN_INSTANCE: wrapper, CONCLAVE_PRELOAD: mode } = facts.environment;
-  return wrapper !== undefined && mayBeDeployment(facts) ? 'on' : mode;
+  return isWrappedDeployment(facts) ? 'on' : facts.environment['CONCLAVE_PRELOAD'];
 }

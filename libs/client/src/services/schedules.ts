@@ -74,11 +74,9 @@ export class Schedules {
    * @example
    * ```ts
    * import { createClient } from '@conclave/client';
-   * import { CronTime } from 'cron';
    *
    * const client = createClient();
    * const job = client.schedules.job('reports', ({ dueAt }) => console.log('report for', dueAt), {
-   *   parser: CronTime,
    *   schedule: { expression: '0 3 * * *', timeZone: 'UTC' },
    *   catchUp: '6h',
    * });

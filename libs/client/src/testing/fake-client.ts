@@ -1,11 +1,12 @@
 import { type BackoffOptions } from '../base/backoff.js';
 import { type Host, type ClientWarning } from '../base/host.js';
 import { type Clock, type Runtime } from '../base/runtime.js';
-import { StoreClient } from '../client.js';
+import { type ClientOptions, StoreClient } from '../client.js';
 import { type MigrationOptions } from '../index.js';
 import { type ConfigOptions } from '../config/model/config-options.js';
 import { FakeStore } from '../memory/fake-store.js';
 import { type ClientNetwork } from '../remote/client-network.js';
+import { closingStore } from './closing-store.js';
 import { FakeConnection } from './fake-connection.js';
 import { VirtualClock } from './virtual-clock.js';
 
@@ -24,6 +25,8 @@ export class FakeWorld {
   endpoints: Host['endpoints'];
   /** How the clients that are created from now on keep their process running. Default: they do not. */
   hold: Host['hold'];
+  /** Whether the calls of the clients that are created from now on fail after `close()`, as with a member. */
+  failsAfterClose = false;
   private clients = 0;
 
   /**
@@ -34,7 +37,7 @@ export class FakeWorld {
     keyPrefix = '',
     clock: Clock = this.clock,
     config?: ConfigOptions,
-    scoping?: MigrationOptions,
+    { onWarning, ...scoping }: MigrationOptions & Pick<ClientOptions, 'onWarning'> = {},
   ): StoreClient {
     const runtime: Runtime = { clock, random: () => 0.5 };
     this.clients += 1;
@@ -42,11 +45,15 @@ export class FakeWorld {
       identity: `host:${this.clients}`,
       endpoints: this.endpoints,
       hold: this.hold,
-      warn: (warning) => this.warnings.push(warning),
+      warn: (warning) => {
+        this.warnings.push(warning);
+        onWarning?.(warning);
+      },
       exit: (code) => this.exits.push(code),
     };
     const backoff: BackoffOptions = { baseMs: 100, maxMs: 1_000, jitter: 'full' };
     const network = { ...this.connection.network(), time: this.time };
-    return new StoreClient(this.store, runtime, backoff, keyPrefix, network, host, config, scoping);
+    const store = this.failsAfterClose ? closingStore(this.store, network.closed$) : this.store;
+    return new StoreClient(store, runtime, backoff, keyPrefix, network, host, config, scoping);
   }
 }

@@ -16,6 +16,22 @@ describe('fakeConclave', () => {
     expect(await client.kv.get('a')).toBeNull();
   });
 
+  it('rejects the calls of a closed client, and of no other', async () => {
+    const conclave = fakeConclave();
+    const [closed, other] = [conclave.client(), conclave.client()];
+    await closed.locks.mutex('invoices').acquire();
+    await closed.close();
+    for (const call of [
+      closed.kv.put('a', '1'),
+      closed.kv.get('a'),
+      closed.leases.grant(),
+      closed.store.leaseLeases(),
+    ])
+      await expect(call).rejects.toMatchObject({ name: 'ClosedError' });
+    expect(await other.kv.get('a')).toBeNull();
+    expect(await other.locks.mutex('invoices').queue()).toEqual([]);
+  });
+
   it('has an integer wall time, like Date.now(), in a timer with a fractional delay', async () => {
     const conclave = fakeConclave();
     const { clock } = conclave;

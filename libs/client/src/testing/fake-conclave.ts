@@ -3,10 +3,15 @@ import { type LeaseId } from '../base/entry.js';
 import { ConclaveError } from '../base/errors.js';
 import { type ClientWarning } from '../base/host.js';
 import { type Clock } from '../base/runtime.js';
+import { checkOptionNames, namesOf } from '../base/unknown-options.js';
 import { type ConclaveClient } from '../client.js';
+import { internalsOf } from '../config/config-internals.js';
 import { type ConfigOptions } from '../config/model/config-options.js';
 import { type MigrationOptions } from '../index.js';
 import { FakeWorld } from './fake-client.js';
+import { FakeReleases } from './fake-releases.js';
+import { type PublishListener, warnOfStartupVariables } from './startup-variables.js';
+import { type TestValues } from './test-documents.js';
 import { type PartitionDirection } from '../memory/fake-store.js';
 
 export interface FakeClientOptions extends MigrationOptions {
@@ -15,6 +20,13 @@ export interface FakeClientOptions extends MigrationOptions {
   readonly config?: ConfigOptions;
   /** The client's own view of the time; default: that of the fake. */
   readonly clock?: Clock;
+  /** Receives the client's warnings, which the fake's `warnings` also lists. Default: none. */
+  readonly onWarning?: (warning: ClientWarning) => void;
+}
+
+export interface PublishOptions {
+  /** The environment of the release. Default: that of the fake's clients, or `dev` before the first one. */
+  readonly env?: string;
 }
 
 /**
@@ -37,6 +49,16 @@ export interface FakeConclave {
   };
   /** Creates a client that acts like a separate process. */
   client(options?: FakeClientOptions): ConclaveClient;
+  /**
+   * Releases a namespace of the clients' app, or `app/namespace`. The given values are merged over those of the last
+   * release; null removes a path. Resolves when refs and handlers have the new values.
+   *
+   * @throws InvalidArgumentError (rejects) for values that cannot be in a document, or if the app or the environment is
+   * ambiguous.
+   */
+  publish(namespace: string, values: TestValues, options?: PublishOptions): Promise<void>;
+  /** Publishes several namespaces in one release. */
+  publishAll(changes: Readonly<Record<string, TestValues>>, options?: PublishOptions): Promise<void>;
   /**
    * Advances the clock. Due timers fire in order, and the work that each one triggers finishes before the next one
    * fires.
@@ -75,10 +97,12 @@ export interface FakeConclave {
 }
 
 /** The options of ConclaveModule that are used. */
-type ModuleOptions = { readonly keyPrefix?: string } & MigrationOptions & Partial<ConfigOptions>;
+type ModuleOptions = Pick<FakeClientOptions, 'keyPrefix' | 'onWarning'> &
+  MigrationOptions &
+  Partial<ConfigOptions>;
 
 /**
- * Creates an in-memory store with a virtual clock, for testing locks, leases, elections and network failures.
+ * Creates an in-memory store with a virtual clock, for testing releases, locks, leases, elections and network failures.
  *
  * @example
  * ```ts
@@ -97,17 +121,22 @@ export function fakeConclave(): FakeConclave {
   return new InMemoryConclave();
 }
 
+const publishNames = namesOf<PublishOptions>()({ env: true });
+
 class InMemoryConclave implements FakeConclave {
   readonly connection: FakeConclave['connection'];
   private readonly world = new FakeWorld();
+  private readonly releases = new FakeReleases(this);
 
   constructor() {
+    this.world.failsAfterClose = true;
     this.connection = {
       endpoints: [],
       clock: this.clock,
-      clientFactory: ({ keyPrefix, scope, migrateFrom, ...options }) => {
+      clientFactory: ({ keyPrefix, scope, migrateFrom, onWarning, ...options }) => {
         const { app } = options;
-        return this.client({
+        return this.connect({
+          ...(onWarning === undefined ? {} : { onWarning }),
           ...(keyPrefix === undefined ? {} : { keyPrefix }),
           ...(scope === undefined ? {} : { scope }),
           ...(migrateFrom === undefined ? {} : { migrateFrom }),
@@ -130,9 +159,38 @@ class InMemoryConclave implements FakeConclave {
   }
 
   client(options: FakeClientOptions = {}): ConclaveClient {
+    const { config, onWarning } = options;
+    const client = this.connect(options, (name, before, after) => {
+      const { identity } = client.config;
+      // What a test publishes before the first read is what the application starts with.
+      if (identity === undefined || internalsOf(client.config)?.peek(name) === undefined) return;
+      warnOfStartupVariables({ liveVariables: config?.liveVariables, onWarning }, identity)(
+        name,
+        before,
+        after,
+      );
+    });
+    return client;
+  }
+
+  private connect(options: FakeClientOptions, listener?: PublishListener): ConclaveClient {
     const { keyPrefix = '', clock = this.clock, config } = options;
+    if (config !== undefined)
+      this.releases.addReader({ app: config.app, env: config.env ?? 'dev', listener });
     const reading: ConfigOptions | undefined = config && { cache: false, report: false, ...config };
     return this.world.client(keyPrefix, clock, reading, options);
+  }
+
+  publish(namespace: string, values: TestValues, options?: PublishOptions): Promise<void> {
+    return this.publishAll({ [namespace]: values }, options);
+  }
+
+  async publishAll(
+    changes: Readonly<Record<string, TestValues>>,
+    options: PublishOptions = {},
+  ): Promise<void> {
+    checkOptionNames('publish()', options, publishNames);
+    await this.releases.publish(changes, options);
   }
 
   advance(by: Duration): Promise<void> {

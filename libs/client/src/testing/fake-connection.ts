@@ -1,4 +1,12 @@
-import { BehaviorSubject, endWith, filter, firstValueFrom, ReplaySubject, takeUntil } from 'rxjs';
+import {
+  BehaviorSubject,
+  endWith,
+  filter,
+  firstValueFrom,
+  type Observable,
+  ReplaySubject,
+  takeUntil,
+} from 'rxjs';
 import { abortable } from '../base/cancellation.js';
 import { type ConnectionState } from '../base/connection-state.js';
 import { ClosedError, UnavailableError } from '../base/errors.js';
@@ -38,12 +46,13 @@ export class FakeConnection {
   }
 
   /** The connection as one client sees it, until that client closes. */
-  network(): ClientNetwork {
+  network(): ClientNetwork & { readonly closed$: Observable<void> } {
     const closed$ = new ReplaySubject<void>(1);
     const connection$ = this.states.pipe(takeUntil(closed$), endWith<ConnectionState>({ kind: 'closed' }));
     const settled$ = connection$.pipe(filter(({ kind }) => kind !== 'suspended'));
     return {
       connection$,
+      closed$,
       ready: async (signal) => {
         const { kind } = await abortable(firstValueFrom(settled$), signal);
         if (kind === 'closed') throw new ClosedError();

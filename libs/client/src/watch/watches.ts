@@ -128,7 +128,7 @@ export class Watches {
    * ```ts
    * import { createClient } from '@conclave/client';
    *
-   * const client = createClient({ endpoints: ['127.0.0.1:2379'] });
+   * const client = createClient();
    *
    * client.watch.events('stock/', { prefix: true, initial: true }).subscribe(({ revision, changes }) => {
    *   for (const change of changes) console.log(revision, change.type, change.key);
@@ -172,7 +172,7 @@ export class Watches {
    * ```ts
    * import { createClient } from '@conclave/client';
    *
-   * const client = createClient({ endpoints: ['127.0.0.1:2379'] });
+   * const client = createClient();
    *
    * client.watch.state('workers/').subscribe(({ entries, freshness }) => {
    *   console.log(`${entries.size} workers (${freshness.kind}):`, [...entries.keys()]);

@@ -38,7 +38,8 @@ export function notesAfter(
   const values = valuesOf(next);
   if (values === undefined) return new Map([...(former?.changes ?? []), [wholeDocument, note]]);
   const base = (inForce && valuesOf(inForce)) ?? new Map<string, ConfigValue>();
-  const before = (former && valuesOf(former)) ?? base;
+  // An invalid text has no values to compare with, so correcting it leaves each earlier change with its author.
+  const before = former === undefined ? base : (valuesOf(former) ?? values);
   return new Map(
     differenceOf(base, values).map(({ path }) => {
       if (note.isRotation === true)

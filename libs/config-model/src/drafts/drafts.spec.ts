@@ -32,6 +32,15 @@ describe('the notes of a draft', () => {
     const broken = yaml('a: [');
     const notes = notesAfter(inForce, { ...first, changes: byAnn }, broken, { by: li, at: 2 });
     expect([...notes.keys()]).toEqual(['a', 'c', '']);
+    const corrected = notesAfter(inForce, { ...broken, changes: notes }, yaml('a: 5\nb: 7\n'), {
+      by: li,
+      at: 3,
+    });
+    expect(Object.fromEntries([...corrected].map(([path, { by }]) => [path, by.name]))).toEqual({
+      a: 'Ann',
+      b: 'Li',
+      c: 'Ann',
+    });
   });
 });
 

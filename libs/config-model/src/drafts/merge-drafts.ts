@@ -6,7 +6,8 @@ import { parseStored } from '../formats/document.js';
 import { beginningsOf, plainPath } from '../formats/path.js';
 import { type ConfigValue, isTree } from '../value.js';
 import { type DocumentText } from './change-notes.js';
-import { changesByPath, editsFor, isSameOrAbsent, mapsAbove } from './path-changes.js';
+import { cannotMerge, exactEdits } from './exact-edits.js';
+import { changesByPath, isSameOrAbsent, mapsAbove } from './path-changes.js';
 import { takeValues } from './take-values.js';
 
 /** A path where their change was not merged. */
@@ -31,13 +32,25 @@ const attemptsMax = 4;
  * Merges the changes that others made since `base` into my text, path by path, with their aliases where needed.
  * Only paths that both sides changed are conflicts.
  *
+ * @param preferred the side whose values the result has at those paths. With `theirs`, no conflict remains.
  * @throws ConfigModelError `invalid-document` when one of the texts cannot be parsed, or a path does not fit my text.
  */
-export function mergeDrafts(base: DocumentText, mine: DocumentText, theirs: DocumentText): MergedDraft {
-  return withTheirValues(mergeValues(base, mine, theirs), mine, theirs, (each) => each.isUnwritable === true);
+export function mergeDrafts(
+  base: DocumentText,
+  mine: DocumentText,
+  theirs: DocumentText,
+  preferred: 'mine' | 'theirs' = 'mine',
+): MergedDraft {
+  const isTaken = ({ isUnwritable }: MergeConflict): boolean =>
+    preferred === 'theirs' || isUnwritable === true;
+  return withTheirValues(mergeValues(base, mine, theirs), mine, theirs, isTaken);
 }
 
-/** Resolves some conflicts of a merge in their favor. */
+/**
+ * Resolves some conflicts of a merge in their favor.
+ *
+ * @throws ConfigModelError `invalid-document` if that would also replace my value in another conflict.
+ */
 export function withTheirValues(
   merged: MergedDraft,
   { format }: DocumentText,
@@ -48,7 +61,14 @@ export function withTheirValues(
   const taken = pathsOf(merged.conflicts.filter(isTaken));
   if (taken.length === 0) return merged;
   const content = takeValues({ format, content: merged.content }, theirs, taken, pathsOf(merged.conflicts));
-  const differences = changesByPath(parsedValues({ format, content }), parsedValues(theirs));
+  const values = parsedValues({ format, content });
+  const changed = changesByPath(parsedValues({ format, content: merged.content }), values);
+  const decided = merged.conflicts.find(
+    (conflict) =>
+      !isTaken(conflict) && conflict.isUnwritable !== true && changed.has(plainPath(conflict.mine.path)),
+  );
+  if (decided !== undefined) throw cannotMerge(decided.mine.path);
+  const differences = changesByPath(values, parsedValues(theirs));
   const isOpen = (conflict: MergeConflict): boolean =>
     !isTaken(conflict) && differences.has(plainPath(conflict.path));
   return { content, conflicts: merged.conflicts.filter(isOpen) };
@@ -91,13 +111,14 @@ function withChanges(
   theirs: DocumentText,
   changes: readonly ValueChange[],
 ): { readonly content: string; readonly failed: readonly ValueChange[] } {
+  const document = parseStored(mine.format, mine.content);
   if (!involvesAnchors(mine, theirs))
-    return { content: applyEdits(mine.format, mine.content, editsFor(changes)), failed: [] };
-  const [own, their] = [parsedValues(mine), parsedValues(theirs)];
+    return { content: applyEdits(mine.format, mine.content, exactEdits(document, changes)), failed: [] };
+  const [own, their] = [document.values, parsedValues(theirs)];
   let remaining = changes;
   for (let attempt = 0; attempt < attemptsMax && remaining.length > 0; attempt += 1) {
     // They may have kept a value with an override when they changed its anchor.
-    const edits = new AnchoredEdits(mine.content, editsFor(remaining), theirs, ({ path }) =>
+    const edits = new AnchoredEdits(mine.content, exactEdits(document, remaining), theirs, ({ path }) =>
       isSameOrAbsent(own.get(path), their.get(path)) ? 'stays' : undefined,
     );
     const { content, wrong, detached } = edits.inPlace();

@@ -3,6 +3,7 @@ import { ConfigModelError } from '../error.js';
 import { familyOf, parseStored } from '../formats/document.js';
 import { type DraftRow } from '../rows/draft-row.js';
 import { type DocumentText, wholeDocument } from './change-notes.js';
+import { exactEdits } from './exact-edits.js';
 import { mergeBaseLists, sameBases } from './merge-bases.js';
 import {
   type MergeConflict,
@@ -11,7 +12,7 @@ import {
   unwritable,
   withTheirValues,
 } from './merge-drafts.js';
-import { changesByPath, editsFor } from './path-changes.js';
+import { changesByPath } from './path-changes.js';
 
 /** A document with its settings. */
 export type DocumentVersion = DocumentText & Pick<DraftRow, 'extends'>;
@@ -70,7 +71,7 @@ function withBase(
   const merged = { format: mine.format, content, extends: bases, conflicts };
   if (mine.format !== base.format || theirs.format === base.format) return merged;
   // Only they changed the format, so my values move into their text. What I did not change must not follow its anchors.
-  const edits = editsFor(differences(theirs, merged));
+  const edits = exactEdits(parseStored(theirs.format, theirs.content), differences(theirs, merged));
   return {
     ...merged,
     format: theirs.format,

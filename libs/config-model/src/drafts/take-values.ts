@@ -8,7 +8,8 @@ import { parseStored, renderDocument } from '../formats/document.js';
 import { flatten } from '../formats/flatten.js';
 import { plainPath } from '../formats/path.js';
 import { type DocumentText } from './change-notes.js';
-import { changesByPath, editsFor, isSameOrAbsent, mapsAbove } from './path-changes.js';
+import { exactEdits } from './exact-edits.js';
+import { changesByPath, isSameOrAbsent, mapsAbove } from './path-changes.js';
 
 /**
  * My text with their values at some conflicting paths. Where one side has a map and the other a single value, the
@@ -24,10 +25,11 @@ export function takeValues(
   paths: readonly string[],
   conflicts: readonly string[],
 ): string {
-  const { tree, values } = parseStored(mine.format, mine.content);
+  const document = parseStored(mine.format, mine.content);
+  const { tree, values } = document;
   const theirValues = parseStored(theirs.format, theirs.content).values;
   const differences = [...changesByPath(values, theirValues).values()];
-  const edits = editsFor(changesAt(paths, differences, mine.format !== 'properties'));
+  const edits = exactEdits(document, changesAt(paths, differences, mine.format !== 'properties'));
   if (!involvesAnchors(mine, theirs)) return applyEdits(mine.format, mine.content, edits);
   const open = new Set(conflicts);
   const followers: FollowerRule = ({ path, after }) => {

@@ -1,10 +1,12 @@
 import { differenceOf } from '../difference.js';
 import { ConfigModelError, quoted } from '../error.js';
-import { type DocumentFormat, parseDocument, type ParsedDocument, parseStored } from '../formats/document.js';
+import { type DocumentFormat, type ParsedDocument } from '../formats/document.js';
 import { flatten } from '../formats/flatten.js';
+import { refuse } from '../formats/objection.js';
 import { byteLength, documentBytesMax, editTooLarge, LimitError } from '../limits.js';
 import { type ConfigValue, sameValue } from '../value.js';
 import { EditedTree } from './edited-tree.js';
+import { knownSyntax, parseForEdit, parseLocating } from './located-document.js';
 import { editedProperties, writeProperties } from './properties-edits.js';
 import { TreeWriter } from './tree-writer.js';
 import { checkEdits, editRejected, type ValueEdits } from './value-edits.js';
@@ -35,7 +37,7 @@ export function applyEdits(
   const mark = text.startsWith('\uFEFF') ? '\uFEFF' : '';
   const body = text.slice(mark.length);
   let isLegacy = false;
-  const before = parseStored(format, text, () => (isLegacy = true));
+  const before = parseForEdit(format, text, () => (isLegacy = true));
   const verified = (edited: string, expected: () => Values): string => {
     if (byteLength(edited) > bytesMax) throw editTooLarge();
     const { values } = parseEdited(format, edited, isLegacy);
@@ -49,7 +51,8 @@ export function applyEdits(
   const tree = new EditedTree(before.tree, edits);
   // Setting `zip: 01067` to the string that it is read as still has to add the quotes.
   if (!isLegacy && sameValue(before.tree, tree.root)) return text;
-  return verified(mark + new TreeWriter(format, body, tree).write(before.tree), () => flatten(tree.root));
+  const written = new TreeWriter(format, body, tree).write(before.tree, knownSyntax(before));
+  return verified(mark + written, () => flatten(tree.root));
 }
 
 /** A document of plain text has a single value, at the path `""`. */
@@ -69,7 +72,8 @@ function editText(text: string, edits: ValueEdits): string {
 /** A document that could be released before an edit can be released after it. */
 function parseEdited(format: DocumentFormat, edited: string, isLegacy: boolean): ParsedDocument {
   try {
-    return isLegacy ? parseStored(format, edited) : parseDocument(format, edited);
+    // The next edit usually starts from this text.
+    return isLegacy ? parseForEdit(format, edited) : parseLocating(format, edited, refuse);
   } catch (error) {
     if (!(error instanceof ConfigModelError) || error instanceof LimitError) throw error;
     throw new ConfigModelError(

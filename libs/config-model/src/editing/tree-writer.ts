@@ -34,9 +34,10 @@ export class TreeWriter {
     this.source = new SourceText(format === 'json' && text.trim() === '' ? '{}\n' : text);
   }
 
-  write(before: ConfigTree): string {
+  /** @param syntax that of the text, if it is known. */
+  write(before: ConfigTree, syntax?: SyntaxNode): string {
     const { source, tree } = this;
-    const root = this.format === 'json' ? jsonSyntax(source.text) : yamlSyntax(source.text);
+    const root = syntax ?? (this.format === 'json' ? jsonSyntax(source.text) : yamlSyntax(source.text));
     if (root.kind === 'map') {
       this.writeEntries(root, before, tree.root, this.pairMembers(root, before, tree.root));
     } else {

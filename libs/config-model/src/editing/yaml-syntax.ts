@@ -22,8 +22,12 @@ const endOf = ({ offset, source }: CST.SourceToken): number => offset + source.l
 /** Locates all values of a valid YAML text. Without values, the root is an atom where they would start. */
 export function yamlSyntax(text: string): SyntaxNode {
   const options = { ...composerOptions, keepSourceTokens: true, prettyErrors: false };
-  const { contents } = parseDocument(withLineFeeds(text), options);
-  if (contents !== null && contents.range[0] < contents.range[1]) return nodeOf(text, contents);
+  return syntaxOfNodes(text, parseDocument(withLineFeeds(text), options).contents);
+}
+
+/** Like {@link yamlSyntax}, for a text that has been parsed with its source tokens. */
+export function syntaxOfNodes(text: string, root: ParsedNode | null): SyntaxNode {
+  if (root !== null && root.range[0] < root.range[1]) return nodeOf(text, root);
   return emptyAt(/^\.\.\./m.exec(text)?.index ?? text.length);
 }
 

@@ -1,15 +1,11 @@
-import { ConfigModelError } from '../error.js';
 import { checkDepth } from '../limits.js';
 import { atOnce, type Steps } from '../steps.js';
-import { type ConfigTree, type ConfigValue, isTree } from '../value.js';
-import { flatten, unflatten } from './flatten.js';
-import { parseJson } from './json.js';
-import { checkNames, checkPathBytes } from './name-check.js';
-import { type DocumentWarning, type Objection, refuse } from './objection.js';
-import { cachedDocument, cacheDocument } from './parse-cache.js';
+import { type ConfigTree, type ConfigValue } from '../value.js';
+import { type DocumentWarning, refuse } from './objection.js';
 import { builtDepthMax } from './path.js';
-import { parseProperties, renderProperties } from './properties.js';
-import { parseYaml, renderYaml } from './yaml.js';
+import { renderProperties } from './properties.js';
+import { read, readCached, withoutExpansion } from './read-document.js';
+import { renderYaml } from './yaml.js';
 
 /** The syntax of a document. */
 export type DocumentFormat = 'properties' | 'json' | 'yaml' | 'text';
@@ -48,7 +44,7 @@ export interface ReleasedDocument {
  * @throws ConfigModelError `invalid-document` with the position.
  */
 export function parseDocument(format: DocumentFormat, text: string): ParsedDocument {
-  return cachedDocument(format, text) ?? cacheDocument(text, atOnce(read(format, text, refuse)));
+  return readCached(format, text, refuse);
 }
 
 /**
@@ -81,46 +77,10 @@ export function parseStored(
   text: string,
   onWarning?: (warning: DocumentWarning) => void,
 ): ParsedDocument {
-  const known = cachedDocument(format, text);
-  if (known !== undefined) return known;
-  let warnings = 0;
-  const document = atOnce(
-    read(format, text, (warning, limit) => {
-      warnings += 1;
-      return limit === 'expansion' ? refuse(warning, limit) : onWarning?.(warning);
-    }),
-  );
-  return warnings === 0 ? cacheDocument(text, document) : document;
-}
-
-function* read(format: DocumentFormat, given: string, object: Objection): Steps<ParsedDocument> {
-  if (format === 'text') return { format, values: new Map([['', given]]), tree: {} };
-  // Some editors begin a file with a byte-order mark.
-  const text = given.startsWith('\uFEFF') ? given.slice(1) : given;
-  if (format === 'properties') {
-    const values = parseProperties(text, object);
-    return { format, values, tree: unflatten(values) };
-  }
-  const value =
-    text.trim() === '' ? {} : format === 'json' ? parseJson(text) : ((yield* parseYaml(text, object)) ?? {});
-  if (!isTree(value)) throw notAnObject(format, value);
-  checkPathBytes(value, object);
-  checkNames(value, object, (note) =>
-    format === 'json' ? parseJson(text, note) : atOnce(parseYaml(text, () => undefined, note)),
-  );
-  return { format, values: flatten(value), tree: value };
-}
-
-function notAnObject(format: 'json' | 'yaml', value: ConfigValue): ConfigModelError {
-  const [name, wanted] = format === 'json' ? ['JSON', 'an object'] : ['YAML', 'a map'];
-  const found = Array.isArray(value) ? 'a list' : `a ${typeof value}`;
-  return new ConfigModelError(
-    'invalid-document',
-    `the root of a ${name} document must be ${wanted}, not ${found}`,
-    {
-      line: 1,
-      column: 1,
-    },
+  return readCached(
+    format,
+    text,
+    withoutExpansion((warning) => onWarning?.(warning)),
   );
 }
 

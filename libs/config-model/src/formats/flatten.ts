@@ -7,7 +7,8 @@ export function flatten(tree: ConfigTree): Map<string, ConfigValue> {
   const values = new Map<string, ConfigValue>();
   const walk = (object: ConfigTree, prefix: string, depth: number): void => {
     if (depth > builtDepthMax) throw tooDeep('the value');
-    for (const [name, value] of Object.entries(object)) {
+    for (const name of Object.keys(object)) {
+      const value = object[name]!;
       const path = prefix + pathSegment(name);
       if (isTree(value) && Object.keys(value).length > 0) walk(value, `${path}.`, depth + 1);
       else values.set(path, value);

@@ -1,9 +1,9 @@
-import { ConfigModelError } from '../error.js';
+import { ConfigModelError, type Position } from '../error.js';
 import { LimitError } from '../limits.js';
 import { type ConfigValue, setMember } from '../value.js';
 import { type MemberNotes } from './objection.js';
 import { mostDepth, tooDeepMessage } from './path.js';
-import { positionAt } from './position.js';
+import { positionsIn } from './position.js';
 
 /**
  * Parses strict JSON (RFC 8259). It also refuses duplicate members, and integers that `number` cannot hold
@@ -26,11 +26,14 @@ const literals: readonly (readonly [string, ConfigValue])[] = [
 
 class JsonReader {
   private at = 0;
+  private readonly positionAt: (offset: number) => Position;
 
   constructor(
     private readonly text: string,
     private readonly note: MemberNotes | undefined,
-  ) {}
+  ) {
+    this.positionAt = positionsIn(text);
+  }
 
   document(): ConfigValue {
     const value = this.value(0);
@@ -39,7 +42,7 @@ class JsonReader {
   }
 
   private value(depth: number): ConfigValue {
-    if (depth > mostDepth) throw new LimitError(tooDeepMessage, positionAt(this.text, this.at));
+    if (depth > mostDepth) throw new LimitError(tooDeepMessage, this.positionAt(this.at));
     this.space();
     const character = this.text[this.at];
     let value: ConfigValue;
@@ -64,7 +67,7 @@ class JsonReader {
       if (Object.hasOwn(object, name)) throw this.error(`duplicate key '${name}'`, start);
       this.space();
       if (!this.take(':')) throw this.error("expected ':' after the key");
-      this.note?.(object, name, () => positionAt(this.text, start));
+      this.note?.(object, name, () => this.positionAt(start));
       setMember(object, name, this.value(depth + 1));
     } while (this.take(','));
     if (!this.take('}')) throw this.error("expected ',' or '}'");
@@ -125,7 +128,7 @@ class JsonReader {
   }
 
   private error(message: string, at = this.at): ConfigModelError {
-    return new ConfigModelError('invalid-document', message, positionAt(this.text, at));
+    return new ConfigModelError('invalid-document', message, this.positionAt(at));
   }
 }
 

@@ -34,11 +34,11 @@ export function checkNames(tree: ConfigTree, object: Objection, readAgain: ReadA
 export function checkPathBytes(tree: ConfigTree, object: Objection): void {
   let bytes = 0;
   const fits = (value: ConfigValue, prefix: number): boolean => {
-    const members = isTree(value) ? Object.entries(value) : [];
-    if (members.length === 0) bytes += prefix;
-    return (
-      bytes <= pathBytesMax && members.every(([key, member]) => fits(member, prefix + 1 + byteLength(key)))
-    );
+    const keys = isTree(value) ? Object.keys(value) : [];
+    if (keys.length === 0) bytes += prefix;
+    const memberFits = (key: string): boolean =>
+      fits((value as ConfigTree)[key]!, prefix + 1 + byteLength(key));
+    return bytes <= pathBytesMax && keys.every(memberFits);
   };
   if (fits(tree, -1)) return;
   const message = `the paths of all values exceed the limit of ${pathBytesMax / 2 ** 20} MiB in total; use shorter keys`;
@@ -46,12 +46,13 @@ export function checkPathBytes(tree: ConfigTree, object: Objection): void {
 }
 
 /** The paths to all members whose names contain dots. */
-function flatNames(tree: ConfigTree, above: Names = []): Names[] {
-  return Object.entries(tree).flatMap(([name, value]) => {
-    const names = name.includes('.') || isTree(value) ? [...above, name] : above;
-    const own = name.includes('.') ? [names] : [];
-    return isTree(value) ? [...own, ...flatNames(value, names)] : own;
-  });
+function flatNames(tree: ConfigTree, above: Names = [], found: Names[] = []): Names[] {
+  for (const name of Object.keys(tree)) {
+    const value = tree[name]!;
+    if (name.includes('.')) found.push([...above, name]);
+    if (isTree(value)) flatNames(value, [...above, name], found);
+  }
+  return found;
 }
 
 /** Pairs of members with the same path, at least one of which is not an object. */

@@ -1,10 +1,20 @@
+import { type ConfigModelError } from '../error.js';
 import { type ConfigValue, isCollection } from '../value.js';
 import { type DocumentFormat, type ParsedDocument } from './document.js';
+import { type Objection } from './objection.js';
 
-/** Parsed documents by their text. The implementation decides what to keep, and for how long. */
+/** All that parsing a text has produced. Strict and lenient callers can both get their result from it. */
+export interface ParseOutcome {
+  readonly format: DocumentFormat;
+  /** In the order in which the parser has raised them. */
+  readonly objections: readonly Parameters<Objection>[];
+  readonly result: ParsedDocument | ConfigModelError;
+}
+
+/** Outcomes by their text. The implementation decides what to keep, and for how long. */
 export interface ParseCache {
-  get(text: string): ParsedDocument | undefined;
-  set(text: string, document: ParsedDocument): unknown;
+  get(text: string): ParseOutcome | undefined;
+  set(text: string, outcome: ParseOutcome): unknown;
 }
 
 /** A shorter text is cheap to parse, and would only displace the expensive ones. */
@@ -20,17 +30,19 @@ export function setParseCache(cache: ParseCache | undefined): void {
   installed = cache;
 }
 
-export function cachedDocument(format: DocumentFormat, text: string): ParsedDocument | undefined {
+/** The outcome of a text, which `parse` computes if it is unknown. Undefined when the text is not to be cached. */
+export function cachedOutcome(
+  format: DocumentFormat,
+  text: string,
+  parse: () => ParseOutcome,
+): ParseOutcome | undefined {
   const known = installed?.get(text);
-  return known?.format === format ? known : undefined;
-}
-
-/** Only for a document without warnings, which is the same for strict and lenient callers. */
-export function cacheDocument(text: string, document: ParsedDocument): ParsedDocument {
-  if (installed === undefined || text.length < lengthMin) return document;
-  freeze(document.tree);
-  installed.set(text, document);
-  return document;
+  if (known?.format === format) return known;
+  if (installed === undefined || text.length < lengthMin) return undefined;
+  const outcome = parse();
+  if ('tree' in outcome.result) freeze(outcome.result.tree);
+  installed.set(text, outcome);
+  return outcome;
 }
 
 /** Aliases share objects, so each is visited once. */

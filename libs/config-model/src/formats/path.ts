@@ -14,7 +14,7 @@ export const tooDeepMessage = `the document is nested deeper than ${mostDepth} l
 
 /** Escapes a member name for use in a path: a dot or a backslash gets a backslash before it. */
 export function pathSegment(name: string): string {
-  return name.replace(/[\\.]/g, '\\$&');
+  return name.includes('.') || name.includes('\\') ? name.replace(/[\\.]/g, '\\$&') : name;
 }
 
 /** Joins names into a path: `a.b` for the member `b` of `a`. */

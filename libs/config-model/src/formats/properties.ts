@@ -1,7 +1,7 @@
 import { ConfigModelError } from '../error.js';
 import { type Objection, refuse } from './objection.js';
 import { mostDepth, splitPath, tooDeepMessage } from './path.js';
-import { positionAt } from './position.js';
+import { positionsIn } from './position.js';
 
 /**
  * Parses properties as Java's `Properties.load` does: `key=value`, `key: value` or `key value`, comments with
@@ -12,15 +12,16 @@ import { positionAt } from './position.js';
  */
 export function parseProperties(text: string, object: Objection = refuse): Map<string, string> {
   const values = new Map<string, string>();
+  const positionAt = positionsIn(text);
   for (const line of logicalLines(text)) {
     const [key, value] = splitEntry(line.content);
     const at = (message: string): ConfigModelError =>
-      new ConfigModelError('invalid-document', message, positionAt(text, line.offset));
+      new ConfigModelError('invalid-document', message, positionAt(line.offset));
     const path = unescape(key, at);
     if (values.has(path)) throw at(`duplicate key '${path}'`);
     if (levelsOf(path, at) > mostDepth) {
       const message = `${tooDeepMessage}; each dot in a key counts as a level`;
-      object({ message, position: positionAt(text, line.offset) }, 'depth');
+      object({ message, position: positionAt(line.offset) }, 'depth');
     }
     values.set(path, unescape(value, at));
   }

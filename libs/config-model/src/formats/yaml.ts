@@ -1,4 +1,13 @@
-import { Composer, type CST, type Document, Lexer, LineCounter, Parser, stringify } from 'yaml';
+import {
+  Composer,
+  type CST,
+  type Document,
+  Lexer,
+  LineCounter,
+  type ParsedNode,
+  Parser,
+  stringify,
+} from 'yaml';
 import { ConfigModelError, type Position } from '../error.js';
 import { LimitError } from '../limits.js';
 import { type Steps } from '../steps.js';
@@ -24,19 +33,26 @@ export const composerOptions = {
   uniqueKeys: false,
 } as const;
 
+/** Receives the root node of a YAML text, with the tokens that locate its values. An empty text has none. */
+export type NodeListener = (root: ParsedNode | null) => void;
+
 /**
  * Parses one YAML 1.2 document with the core schema: text, numbers, booleans, null, sequences and maps.
  * Anchors and merge keys (`<<`) work. Tags of other types, duplicate keys and a second document are refused.
  *
  * @throws ConfigModelError `invalid-document` with the position.
  */
-export function* parseYaml(text: string, object: Objection = refuse, note?: MemberNotes): Steps<ConfigValue> {
+export function* parseYaml(
+  text: string,
+  object: Objection = refuse,
+  { note, onNodes }: { readonly note?: MemberNotes; readonly onNodes?: NodeListener | undefined } = {},
+): Steps<ConfigValue> {
   const lines = new LineCounter();
   const at = (offset: number): Position => {
     const { line, col } = lines.linePos(offset);
     return { line: Math.max(1, line), column: Math.max(1, col) };
   };
-  const document = yield* composed(withLineFeeds(text), lines, at);
+  const document = yield* composed(withLineFeeds(text), lines, at, onNodes !== undefined);
   yield;
   const [error] = document.errors;
   if (error !== undefined)
@@ -49,7 +65,9 @@ export function* parseYaml(text: string, object: Objection = refuse, note?: Memb
       position: at(pos[0]),
     });
   }
-  return new YamlReader(object, at, note).read(document.contents);
+  const value = new YamlReader(object, at, note).read(document.contents);
+  onNodes?.(document.contents);
+  return value;
 }
 
 /** The parser's messages that continue with a part of the text. */
@@ -78,25 +96,41 @@ function* composed(
   text: string,
   lines: LineCounter,
   at: (offset: number) => Position,
+  keepSourceTokens: boolean,
 ): Steps<Document.Parsed> {
   const parser = new Parser(lines.addNewLine);
   const tokens: CST.Token[] = [];
   lines.addNewLine(0);
   let lexemes = 0;
   for (const lexeme of new Lexer().lex(text)) {
-    tokens.push(...parser.next(lexeme));
+    for (const token of parser.next(lexeme)) tokens.push(token);
     if (parser.stack.length > mostParts) throw new LimitError(tooDeepMessage, at(parser.offset));
     if (++lexemes % lexemesPerStep === 0) yield;
   }
   tokens.push(...parser.end());
-  const composer = new Composer(composerOptions);
-  const [document, second] = composer.compose(tokens, true, text.length);
+  const composer = new Composer({ ...composerOptions, keepSourceTokens });
+  const [document, second] = withoutStackTraces(() => {
+    const [first, next] = composer.compose(tokens, true, text.length);
+    return [first, next];
+  });
   if (document === undefined) throw new Error('the composer gives a document for every text');
   if (second !== undefined) {
     const message = 'multiple YAML documents are not supported; put each in its own namespace';
     throw new ConfigModelError('invalid-document', message, at(second.range[0]));
   }
   return document;
+}
+
+/** The composer creates an `Error` for every problem, and a stack trace costs more than parsing a line. */
+function withoutStackTraces<Result>(run: () => Result): Result {
+  const limit: unknown = Reflect.get(Error, 'stackTraceLimit');
+  // Unlike an assignment, this does not throw where the built-in objects are frozen.
+  Reflect.set(Error, 'stackTraceLimit', 0);
+  try {
+    return run();
+  } finally {
+    Reflect.set(Error, 'stackTraceLimit', limit);
+  }
 }
 
 /** In YAML a single carriage return ends a line, but the parser treats it as text. Offsets stay the same. */

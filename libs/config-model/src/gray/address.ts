@@ -1,3 +1,5 @@
+import ipaddr from 'ipaddr.js';
+
 /**
  * An address or a block of addresses. The block has all addresses whose first `prefix` bits equal those of
  * `bits`.
@@ -31,43 +33,20 @@ export function contains(block: AddressBlock, address: AddressBlock): boolean {
   return block.bits >> shift === address.bits >> shift;
 }
 
+/**
+ * Every SDK evaluates stored rules itself, so the accepted forms must never change. The library therefore gets IPv6
+ * only as hexadecimal groups: it would accept octal IPv4 parts, and read `::1.2.3.4` as `::ffff:1.2.3.4`.
+ */
 function parseAddress(text: string): AddressBlock | undefined {
-  const four = parseIpv4(text);
-  if (four !== undefined) return { width: 32, bits: four, prefix: 32 };
-  const six = parseIpv6(text);
-  if (six === undefined) return undefined;
-  if (six >> 32n === 0xffffn) return { width: 32, bits: six & 0xffffffffn, prefix: 32 };
-  return { width: 128, bits: six, prefix: 128 };
+  const isIpv4 = ipaddr.IPv4.isValidFourPartDecimal(text);
+  const address = isIpv4 ? text : text.replace(/%.*$/, '').replace(/(?<=^|:)[\d.]+(?=$|::)/g, asGroups);
+  if (!isIpv4 && (address.includes('.') || !ipaddr.IPv6.isValid(address))) return undefined;
+  const bytes = ipaddr.process(address).toByteArray();
+  const width = 8 * bytes.length;
+  return { width, bits: bytes.reduce((bits, byte) => (bits << 8n) | BigInt(byte), 0n), prefix: width };
 }
 
-function parseIpv4(text: string): bigint | undefined {
-  const parts = text.split('.');
-  if (parts.length !== 4 || !parts.every((part) => /^(0|[1-9]\d{0,2})$/.test(part) && Number(part) < 256))
-    return undefined;
-  return parts.reduce((bits, part) => (bits << 8n) | BigInt(part), 0n);
-}
-
-function parseIpv6(text: string): bigint | undefined {
-  const sides = text.replace(/%.*$/, '').split('::');
-  if (sides.length > 2) return undefined;
-  const groups = sides.map((side) => (side === '' ? [] : groupsOf(side)));
-  const [left, right] = groups;
-  if (left === undefined || groups.includes(undefined)) return undefined;
-  const missing = 8 - left.length - (right?.length ?? 0);
-  if (right === undefined ? missing !== 0 : missing < 1) return undefined;
-  const all = [...left, ...Array.from({ length: missing }, () => 0n), ...(right ?? [])];
-  return all.reduce((bits, group) => (bits << 16n) | group, 0n);
-}
-
-/** The groups of 16 bits. The last two may be written as an IPv4 address. */
-function groupsOf(side: string): bigint[] | undefined {
-  const groups: bigint[] = [];
-  const parts = side.split(':');
-  for (const [index, part] of parts.entries()) {
-    const four = index === parts.length - 1 ? parseIpv4(part) : undefined;
-    if (four !== undefined) groups.push(four >> 16n, four & 0xffffn);
-    else if (/^[0-9a-fA-F]{1,4}$/.test(part)) groups.push(BigInt(`0x${part}`));
-    else return undefined;
-  }
-  return groups;
+function asGroups(part: string): string {
+  if (!ipaddr.IPv4.isValidFourPartDecimal(part)) return part;
+  return ipaddr.IPv4.parse(part).toIPv4MappedAddress().toNormalizedString().split(':').slice(-2).join(':');
 }

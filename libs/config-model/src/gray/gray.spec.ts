@@ -65,6 +65,8 @@ describe('addresses', () => {
     ['::1', '0:0:0:0:0:0:0:1', true],
     ['10.0.0.0/8', '::ffff:10.9.9.9', true],
     ['::/0', '10.0.0.1', false],
+    ['10.0.0.0/8', '::10.9.9.9', false],
+    ['a00:1::', '10.0.0.1::', true],
     ['fe80::1', 'fe80::1%eth0', true],
   ])('%s contains %s: %s', (block, address, expected) => {
     const [a, b] = [parseBlock(block), parseBlock(address)];
@@ -76,6 +78,8 @@ describe('addresses', () => {
     '10.0.0',
     '10.0.0.256',
     '010.0.0.1',
+    '::ffff:010.0.0.1',
+    '167772161',
     '10.0.0.0/33',
     '10.0.0.1/8',
     '1::2::3',

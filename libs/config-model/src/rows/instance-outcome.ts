@@ -43,7 +43,7 @@ export interface InstanceOutcome {
    * - `start` and `stop`: the application is starting or stopping.
    */
   readonly cause?: (typeof causes)[number];
-  /** Why it failed. It never contains an error message. */
+  /** Why it failed, or what a late restart waits for. It never contains an error message. */
   readonly reason?: string;
   /** For `working`. */
   readonly checks?: PassedChecks;

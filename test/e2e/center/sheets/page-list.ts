@@ -13,6 +13,7 @@ import {
   withPeople,
   withProvider,
 } from './sign-in-answers.js';
+import { withRetryingWebhook } from './webhook-answers.js';
 
 export interface ShownPage {
   readonly name: string;
@@ -34,6 +35,9 @@ const lock = `/prod/-/locks?open=${encodeURIComponent(`${exampleScope}/locks/inv
 const withoutApps: Answer = (path, _, answer) => (path === '/apps' ? [] : answer);
 const loggedOut: Answer = (path, _, answer) =>
   path === '/session' ? { needsLogin: true, grants: [], isAdministrator: false } : answer;
+
+const withoutUsers: Answer = (path, _, answer) =>
+  path === '/session' ? { needsLogin: true, needsFirstAdministrator: true, grants: [] } : answer;
 
 /** All pages of the console. */
 export const pageList: readonly ShownPage[] = [
@@ -67,7 +71,7 @@ export const pageList: readonly ShownPage[] = [
   { name: 'released-working', path: `/${liveEnv}/checkout/main/released` },
   { name: 'released-untested', path: `/${liveEnv}/reports/main/released` },
   { name: 'released-failed', path: `/${liveEnv}/invoices/main/released` },
-  { name: 'released-rolled-back', path: `/${liveEnv}/orders/main/released` },
+  { name: 'released-rolled-back', path: `/${liveEnv}/orders/main/released/2` },
   { name: 'history-rolled-back', path: `/${liveEnv}/orders/main?view=history&release=2` },
   { name: 'rollout-running', path: `/${liveEnv}/wallet`, prepare: openRollout },
   { name: 'rollout-aborted', path: `/${liveEnv}/refunds`, prepare: openRollout },
@@ -94,11 +98,18 @@ export const pageList: readonly ShownPage[] = [
   { name: 'election', path: `/prod/-/elections?open=${exampleScope}/elections/scheduler` },
   { name: 'services', path: '/prod/-/services' },
   { name: 'environments', path: '/-/environments' },
-  { name: 'webhooks', path: '/-/webhooks' },
+  { name: 'webhooks', path: '/-/webhooks', answers: withRetryingWebhook },
+  {
+    name: 'webhook-remove',
+    path: '/-/webhooks',
+    answers: withRetryingWebhook,
+    prepare: (page) => clickIfShown(page, '.user-actions .button + .button'),
+  },
   { name: 'audit', path: '/prod/-/audit' },
   { name: 'search', path: '/prod', prepare: search },
   { name: 'keys', path: '/prod', prepare: (page) => page.keyboard.press('?') },
   { name: 'login', path: '/', answers: loggedOut, isAlone: true },
+  { name: 'login-no-users', path: '/', answers: withoutUsers, isAlone: true },
   { name: 'login-sso', path: '/', answers: withProvider, isAlone: true },
   { name: 'sign-in-failed', path: '/-/sign-in', answers: withProvider, isAlone: true },
   { name: 'no-roles', path: '/', answers: withoutRoles, isAlone: true },
@@ -150,6 +161,12 @@ export const pageList: readonly ShownPage[] = [
   { name: 'access-programs', path: '/-/access', answers: withAdministrator },
   { name: 'access-token', path: '/-/access?token=shop@prod', answers: withAdministrator },
   { name: 'access-secured', path: '/-/access', answers: withLogins },
+  {
+    name: 'access-revoke',
+    path: '/prod/shop/-/access',
+    answers: withLogins,
+    prepare: (page) => clickIfShown(page, '.app-token .button'),
+  },
   { name: 'access-program', path: '/-/access?open=shop@prod', answers: withLogins },
   { name: 'first-administrator', path: '/-/first-administrator#secret', isAlone: true },
 ];
@@ -179,6 +196,7 @@ async function loseRollback(page: Page): Promise<void> {
   };
   await page.route(/\/rollbacks?$/, (route) => route.fulfill({ status: 502, json }));
   await clickIfShown(page, '.title .button');
+  await clickIfShown(page, 'dialog .primary');
 }
 
 async function search(page: Page): Promise<void> {

@@ -25,7 +25,8 @@ export function administrationStories(ui: ProductionConsole): void {
 
     it('lets root add a user, change their roles and password, and read it in the audit log', async () => {
       const { page, dialog } = ui;
-      await ui.openAs('root', '/prod');
+      await ui.openAs('root', '/prod/-/audit');
+      await page.locator('time').first().waitFor();
       await ui.role('link', 'Settings').click();
       await ui.role('link', 'Users').click();
       await ui.button('Add user').click();
@@ -128,7 +129,7 @@ export function administrationStories(ui: ProductionConsole): void {
       await ui.dialog.getByLabel('Current password').fill(password);
       await ui.dialog.getByLabel('New password').fill('second password');
       await submitButton().click();
-      await ui.dialog.getByLabel('New password').waitFor({ state: 'detached' });
+      await ui.dialog.getByText('Password changed.').waitFor();
       await expect
         .poll(async () => (await root.audit({ action: 'password-changed' })).entries)
         .toMatchObject([{ subject: 'newcomer' }]);
@@ -136,6 +137,30 @@ export function administrationStories(ui: ProductionConsole): void {
       await ui.text('Recent changes').waitFor();
       await ui.open('/prod/cart/billing');
       await ui.role('row').filter({ hasText: 'max' }).first().waitFor();
+    });
+
+    it('keeps a page open while its user changes their password, and clears it when the role is revoked', async () => {
+      const { root } = ui.fixture;
+      const row = ui.role('row').filter({ hasText: 'max' }).first();
+      ui.expectErrors(/status of 40[13]|WebSocket/);
+      await ui.button('newcomer').click();
+      await ui.button('Change password').click();
+      await ui.dialog.getByLabel('Current password').fill('second password');
+      await ui.dialog.getByLabel('New password').fill('third password');
+      // The new login waits until the page has been denied a request with the old session.
+      const denied = ui.page.waitForResponse((response) => response.status() === 401);
+      const stop = await intercept(ui.page, '*/api/v1/session', async ({ url, postData }) => {
+        if (postData !== undefined) await denied;
+        return { forwardTo: url };
+      });
+      await submitButton().click();
+      await ui.dialog.getByText('Password changed.').waitFor();
+      await stop();
+
+      await root.users.grantRole('newcomer', 'config:viewer:*/pay/*');
+      await root.users.revokeRole('newcomer', 'config:viewer:*/cart/*');
+      await ui.text('needs the role viewer').waitFor();
+      expect(await row.count()).toBe(0);
     });
 
     it('logs out, which ends the session on the server', async () => {
@@ -171,6 +196,26 @@ export function administrationStories(ui: ProductionConsole): void {
       await ui.page.getByText('Create a new token, deploy it, and revoke this one.').waitFor();
     });
 
+    it("counts a token's clients on its app's tab, and again before it can be revoked", async () => {
+      const { fixture } = ui;
+      const deployment = await fixture.deploy('prod', 'cart');
+      const row = ui.page.locator('.app-token').filter({ hasText: deployment.token.split(':')[0] });
+      await ui.open('/prod/cart/-/access');
+      await row.getByText('0 clients').waitFor();
+      const client = fixture.instance(deployment, { onWarning: () => undefined });
+      await client.locks.mutex('any').acquire();
+      await row.getByText('1 client').waitFor();
+
+      const { promise: released, resolve: release } = Promise.withResolvers<void>();
+      await intercept(ui.page, '*/api/v1/tokens', ({ url }) => released.then(() => ({ forwardTo: url })));
+      await row.getByRole('button', { name: 'Revoke' }).click();
+      expect(await submitButton().isDisabled()).toBe(true);
+      expect(await ui.dialog.innerText()).not.toContain('client');
+      release();
+      await ui.dialog.getByText('1 client uses this token').waitFor();
+      await client.close();
+    });
+
     it('revokes a token that instances use', async () => {
       const { fixture } = ui;
       const { deployment } = fixture.instances.find(({ id }) => id === 'pay-prod-1')!;
@@ -201,8 +246,14 @@ export function administrationStories(ui: ProductionConsole): void {
     await dialog.getByText(/^whsec_/).waitFor();
     await dialog.getByRole('button', { name: 'Done' }).click();
 
+    receiver.status = 204;
+    await ui.button('Send test').click();
+    await ui.text('Test delivered: HTTP 204').waitFor();
+    receiver.status = 503;
     await billing.release({ 'retry.max': 3 });
     await ui.text('Retrying').waitFor();
+    await ui.text('2 events are waiting').waitFor();
+    await ui.text('Test delivered').waitFor({ state: 'detached' });
     await ui.role('link', 'Overview').click();
     await ui.role('link', 'Webhook ci is failing: HTTP 503').click();
     receiver.status = 200;

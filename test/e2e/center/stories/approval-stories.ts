@@ -34,7 +34,7 @@ export function approvalStories(ui: ProductionConsole): void {
     await ui.button('Release to 2 instances').waitFor();
     expect(running()).toEqual([3, 3]);
     await ui.button('Release to 2 instances').click();
-    await ui.page.waitForURL(/released$/);
+    await ui.page.waitForURL(/released\/2$/);
     await expect.poll(running).toEqual([7, 7]);
     expect((await shop.viewer.approvals.list('prod')).requests[0]).toMatchObject({
       state: 'used',
@@ -66,6 +66,24 @@ export function approvalStories(ui: ProductionConsole): void {
     await ui.button(/^Discard/).click();
     await ui.dialog.getByRole('button', { name: /^Discard/ }).click();
     await ui.text('Approved, not applied').waitFor({ state: 'detached' });
+  });
+
+  it('shows why a request was rejected, next to its draft and in the lists', async () => {
+    const { team, name, edit } = await addBilling(ui.fixture, 'fine', 'prod');
+    await edit({ fee: 2 });
+    const documents = [{ app: name.app, namespace: name.namespace }];
+    await expect(team.editor.release({ env: 'prod', documents })).rejects.toThrow('awaits approval');
+    const [request] = (await team.approver.approvals.list('prod')).requests;
+    await team.approver.approvals.reject(request!, { comment: 'too high' });
+    const reason = 'Rejected by fine-approver: too high';
+    await ui.openAs('fine-editor', '/prod');
+    for (const region of ['Needs attention', 'Timeline']) await ui.region(region).getByText(reason).waitFor();
+    await ui.open('/prod/fine/billing');
+    await ui.text(reason).waitFor();
+    await ui.role('link', 'Review 1 change').click();
+    await ui.text('The request for this draft was rejected').waitFor();
+    await edit({ fee: 1 });
+    await ui.text(reason).waitFor({ state: 'detached' });
   });
 
   it('warns of a request before an import, a promotion, a key rotation and a change of its base', async () => {

@@ -1,4 +1,3 @@
-// @slow
 import { type Failure, failureStatus } from '@conclave/center-api';
 import { type ConclaveClient } from '@conclave/client';
 import { beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
@@ -6,6 +5,7 @@ import { browserPath } from '../browser.js';
 import { intercept } from '../intercept.js';
 import { addBilling, type Billing } from './billing.js';
 import { connectionUrlStories } from './connection-url-stories.js';
+import { failoverStories } from './failover-stories.js';
 import { ProductionConsole } from './production-console.js';
 import { secretStories } from './secret-stories.js';
 import { signInStories } from './sign-in-stories.js';
@@ -18,6 +18,7 @@ describe.skipIf(browserPath === undefined)('the console of a cluster', () => {
   describe('connection URLs', () => connectionUrlStories(ui));
   describe('secrets', () => secretStories(ui));
   describe('signing in and delegation', () => signInStories(ui));
+  describe("a member's failover", () => failoverStories(ui));
 
   describe('editing without quorum', () => {
     let billing: Billing;
@@ -149,7 +150,7 @@ describe.skipIf(browserPath === undefined)('the console of a cluster', () => {
       const [, ...words] = (await alarm.locator('code').first().innerText()).split(' ');
       const { code, stderr } = await ui.fixture.cli('root', ...words);
       expect(code, stderr).toBe(0);
-      await ui.page.locator('.cluster .notice').waitFor({ state: 'detached' });
+      await expect.poll(() => ui.page.locator('.cluster .notice').count()).toBe(0);
     });
 
     it('warns about an unreachable member', async () => {
@@ -168,6 +169,14 @@ describe.skipIf(browserPath === undefined)('the console of a cluster', () => {
       await textOf('m3').toContain('Unreachable at least since');
       await ui.text('No leader: writes and locks are unavailable').waitFor();
       await ui.expectAccessible();
+    });
+
+    it('logs out without quorum', async () => {
+      ui.expectErrors(/status of (401|502)/);
+      await ui.button('pay-viewer').click();
+      await ui.button('Log out').click();
+      await ui.role('heading', 'Log in').waitFor();
+      expect(await ui.page.context().cookies()).toEqual([]);
     });
   });
 });

@@ -90,7 +90,8 @@ export function overwriteStories(ui: ProductionConsole): void {
     await ui.open('/dev/talk/billing');
     await ui.text('secret added').waitFor();
     await team.admin.editDraft(name, { set: { a: 1, b: 2, pin: 'hunter-theirs' } });
-    await ui.text('talk-admin overwrote 2 of your edits').waitFor();
+    // The draft does not record who has reverted `a`.
+    await ui.text('Another save overwrote 2 of your edits').waitFor();
     expect(await choice(ui, 'pin').innerText()).toMatch(/Your value\s+secret\s[^]*New value\s+secret\s/);
     await choice(ui, 'a').getByText('Keep theirs').click();
     await choice(ui, 'pin').getByText('Restore mine').click();

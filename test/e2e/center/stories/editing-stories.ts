@@ -9,6 +9,7 @@ import { conflictStories, overwriteStories } from './competing-edit-stories.js';
 import { explainStories } from './explain-stories.js';
 import { pagingStories } from './paging-stories.js';
 import { type ProductionConsole } from './production-console.js';
+import { unsavedStories } from './unsaved-stories.js';
 
 export function editingStories(ui: ProductionConsole): void {
   describe('a draft', () => {
@@ -60,6 +61,7 @@ export function editingStories(ui: ProductionConsole): void {
   describe('the list of instances', () => pagingStories(ui));
   describe('conflicts', () => conflictStories(ui));
   describe('overwritten edits', () => overwriteStories(ui));
+  describe('an editor', () => unsavedStories(ui));
 
   describe('values from elsewhere', () => {
     let billing: Billing;
@@ -176,7 +178,7 @@ export function editingStories(ui: ProductionConsole): void {
     it('come from a single file in another encoding, and a bad file is listed with its reason', async () => {
       await ui.open('/dev/-/config?open=import');
       await choose('port.properties', Uint8Array.of(0x61, 0x3d, 0xb6, 0xcb));
-      await ui.text('No documents were found').waitFor();
+      await ui.text('Enter the app that this file belongs to').waitFor();
       await ui.role('textbox', 'App').fill('post');
       await ui.page.keyboard.press('Enter');
       await ui.role('row', /Rejected.*port\.properties.*not UTF-8/).waitFor();
@@ -335,6 +337,25 @@ export function editingStories(ui: ProductionConsole): void {
       await hasFocus('Edit retry.max');
     });
 
+    it('says that results are cut, shows the rest, and finds inherited and drafted values', async () => {
+      const { team, name, edit } = await addBilling(ui.fixture, 'atlas');
+      await team.admin.createNamespace('atlas', { name: 'base' });
+      const set = Object.fromEntries([...'abcdefghi'].map((key) => [key, 'old-cache']));
+      await team.editor.editDraft({ ...name, namespace: 'base' }, { set });
+      await team.editor.saveDraft(name, { content: 'a: own\n', extends: ['atlas/base'], seen: '0' });
+      await team.release('dev', 'base', 'billing');
+      await edit({ next: 'old-cache' });
+      await ui.openAs('atlas-viewer', '/dev');
+      await ui.button(/Search/).click();
+      await ui.dialog.getByRole('combobox').fill('old-cache');
+      await ui.dialog.getByText('17 results shown, and there are more').waitFor({ state: 'attached' });
+      await ui.role('group', 'Inherited').getByText('atlas / billing, from atlas / base').first().waitFor();
+      await ui.role('group', 'Unreleased').getByText('next').waitFor();
+      await ui.role('option', 'Show more results').click();
+      await ui.dialog.getByText('18 results').waitFor({ state: 'attached' });
+      expect(await ui.role('option', 'Show more results').count()).toBe(0);
+    });
+
     /** Opens the search with results for `retry`. Later responses wait until the returned function is called. */
     async function delaySearch(): Promise<() => void> {
       await ui.openAs('diary-editor', '/dev');
@@ -399,7 +420,7 @@ export function editingStories(ui: ProductionConsole): void {
       await ui.page.keyboard.press('a');
       await ui.role('searchbox', 'Changed key').fill('old.key');
       await ui.text(/old\.key 1 deleted/).waitFor();
-      expect(ui.page.url()).toMatch(/\/dev\/-\/audit\?changed=old\.key$/);
+      await ui.page.waitForURL(/\/dev\/-\/audit\?changed=old\.key$/);
       await ui.expectAccessible();
       await ui.role('link', 'diary / billing').first().click();
       await ui.text('old.key · diary-admin').waitFor();

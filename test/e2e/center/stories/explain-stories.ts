@@ -40,6 +40,7 @@ export function explainStories(ui: ProductionConsole): void {
     await ui.open('/dev/ship/billing/released');
     await ui.role('status').getByText('local overrides on 1').waitFor();
     await billing.release({ currency: 'USD' });
+    await ui.role('link', /release 2/i).click();
     await ui.text('Release 2 on the instances: 2 of 2 applied').waitFor();
     await ui.region('Changes').getByText('+ USD').waitFor();
     expect(await page.locator('main').innerText()).not.toMatch(/overrides/);

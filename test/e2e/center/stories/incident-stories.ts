@@ -217,8 +217,8 @@ export function incidentStories(ui: ProductionConsole): void {
     expect(await content()).toBe('max: 4\n');
     await ui.button('Restore values').click();
     const restored = rows().filter({ hasText: '4 → 1' });
-    await restored.getByRole('button', { name: 'Roll back' }).click();
-    await ui.text('and this rollback would bring it back').waitFor();
+    await restored.waitFor();
+    expect(await restored.getByRole('button', { name: 'Roll back' }).count()).toBe(0);
     await restored.getByRole('button', { name: 'Restore to before this' }).click();
     await ui.dialog.getByText('+ 4').waitFor();
     await ui.button('Restore values').click();

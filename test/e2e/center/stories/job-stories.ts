@@ -1,5 +1,6 @@
 import { CronTime } from 'cron';
 import { expect, it } from 'vitest';
+import { clickTwice } from '../browser.js';
 import { addBilling } from './billing.js';
 import { type ProductionConsole } from './production-console.js';
 
@@ -32,7 +33,7 @@ export function jobStories(ui: ProductionConsole): void {
     const panel = ui.role('complementary', 'invoices');
     const runNow = async (state: string): Promise<void> => {
       await panel.getByRole('button', { name: 'Run now' }).click();
-      await dialog.getByRole('button', { name: 'Run now' }).click();
+      await clickTwice(dialog.getByRole('button', { name: 'Run now' }));
       await panel.getByText(`Your run: ${state}`).waitFor();
     };
 

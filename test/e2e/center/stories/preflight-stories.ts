@@ -29,7 +29,7 @@ export function preflightStories(ui: ProductionConsole): void {
     await ui.expectAccessible();
     await ui.field('Reason for overriding preflight').fill('v2 needs it');
     await ui.button(/Release to/).click();
-    await page.waitForURL(/released$/);
+    await page.waitForURL(/released\/\d+$/);
     expect((await team.viewer.namespace(name)).current?.content).toMatch(/max: eight$/m);
     await ui.open('/dev');
     await ui.text('Overrode preflight for tax / billing').waitFor();

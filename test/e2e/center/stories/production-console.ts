@@ -25,6 +25,8 @@ export class ProductionConsole {
   private browser: Browser | undefined;
   private readonly complaints: string[] = [];
   private readonly expectedErrors: RegExp[] = [];
+  /** The errors that the previous story expected. Its page can repeat them until the next story leaves it. */
+  private previousErrors: readonly RegExp[] = [];
   /** The protocols of all responses from a member. */
   private readonly protocols = new Set<string>();
 
@@ -65,12 +67,13 @@ export class ProductionConsole {
 
   /** @param path below `/console` */
   async open(path: string, page = this.page): Promise<void> {
+    if (page === this.page && this.previousErrors.length > 0) await this.leave(page);
     await page.goto(`${this.fixture.url}/console${path}`);
   }
 
   async forgetSession(page = this.page): Promise<void> {
     // The open page would keep sending requests without its cookie.
-    await page.goto('about:blank');
+    await this.leave(page);
     await page.context().clearCookies();
   }
 
@@ -136,9 +139,20 @@ export class ProductionConsole {
     return this.page.getByRole('dialog');
   }
 
+  private async leave(page: Page): Promise<void> {
+    await page.goto('about:blank');
+    if (page !== this.page) return;
+    this.complaints.push(...this.takeComplaints(this.previousErrors));
+    this.previousErrors = [];
+  }
+
+  private takeComplaints(tolerated: readonly RegExp[]): string[] {
+    return this.complaints.splice(0).filter((text) => !tolerated.some((each) => each.test(text)));
+  }
+
   private checkStory(): void {
-    const expected = this.expectedErrors.splice(0);
-    const errors = this.complaints.splice(0).filter((text) => !expected.some((each) => each.test(text)));
+    this.previousErrors = this.expectedErrors.splice(0);
+    const errors = this.takeComplaints(this.previousErrors);
     expect({ errors, protocols: [...this.protocols] }).toEqual({ errors: [], protocols: ['h2'] });
   }
 }

@@ -53,6 +53,7 @@ export function releasingStories(ui: ProductionConsole): void {
       await page.keyboard.type('to see the rejection');
       await ui.field('Release comment').press('Enter');
       await ui.text(/rejected.*must not be greater/).waitFor();
+      await ui.role('row', /pod-1 rejected.* release 1$/).waitFor();
       await ui.expectAccessible();
       await ui.role('button', 'Roll back').press('Enter');
       await ui.text('1 of 1 applied').waitFor();
@@ -134,7 +135,7 @@ export function releasingStories(ui: ProductionConsole): void {
       await expect.poll(running).toEqual([3, 3]);
       await ui.text('You started a trial on pod-1').waitFor({ state: 'detached' });
       await tryOn('pod-2');
-      await ui.text('pod-2 accepted this draft').waitFor();
+      await ui.text('pod-2 runs this draft. A trial does not check its requests.').waitFor();
       await ui.chooseWay('Direct release');
       await ui.button('Release to all 2 instances').click();
       await ui.text('2 of 2 applied').waitFor();
@@ -161,12 +162,35 @@ export function releasingStories(ui: ProductionConsole): void {
       await ui.chooseWay('Trial');
       await tryOn('pod-1');
       await ui.text(/rejected: Retries: must not be greater than 10/).waitFor();
+      await ui.text('The trial of this draft has failed').waitFor();
       await ui.openAs('inbox-approver', '/dev/inbox/billing');
       const note = ui.page.getByText('inbox-releaser started a trial on pod-1');
       await note.waitFor();
       await ui.deleteWith(ui.role('button', 'Cancel trial'), trialPath);
       await note.waitFor({ state: 'detached' });
       expect(running()).toEqual([5, 5]);
+    });
+
+    it('counts for one revision of its draft and for no release, and explains an end that no user has caused', async () => {
+      await billing.edit({ 'retry.max': 6 });
+      await ui.openAs('inbox-releaser', '/dev/inbox/-/release');
+      await ui.chooseWay('Trial');
+      await tryOn('pod-1');
+      const claim = ui.text('pod-1 runs this draft');
+      await claim.waitFor();
+      await billing.edit({ 'retry.max': 7 });
+      await ui.text('The draft changed after this trial started').waitFor();
+      expect(await claim.count()).toBe(0);
+      await ui.open('/dev/inbox/billing/released');
+      await ui.role('status').getByText('1 of 2 applied').waitFor();
+      await ui.role('row', /pod-1 .* unreleased draft trial/).waitFor();
+      await ui.open('/dev/inbox/-/release');
+      await ui.text('You started a trial on pod-1').waitFor();
+      // The lease of a stopped center deletes the same rows.
+      await ui.fixture.client().kv.delete('/conclave/config/dev/inbox/billing/gray/', { prefix: true });
+      await ui.text(/The trial on pod-1 ended at .*: the config center stopped/).waitFor();
+      await ui.open('/dev/inbox');
+      await ui.text('Trial of inbox / billing on pod-1 ended: the config center stopped').waitFor();
     });
 
     it('leaves the instances listed, each with its details next to the list', async () => {
@@ -201,7 +225,10 @@ export function releasingStories(ui: ProductionConsole): void {
     await expect.poll(() => ui.button('Roll out gradually').isEnabled()).toBe(true);
     await ui.field('Release comment').press('Enter');
     await expect.poll(() => ui.field('Steps').inputValue()).toBe('1, 100%');
-    await ui.field('Labels (optional)').fill('zone=b');
+    await ui.field('Labels (optional)').fill('zone=c');
+    await ui.text('0 of 3 instances can be selected').waitFor();
+    expect(await ui.button('Start rollout').isDisabled()).toBe(true);
+    await ui.field('Labels (optional)').fill('zone = b');
     await ui.text('1 of 3 instances can be selected').waitFor();
     expect(await ui.field('Steps').inputValue()).toBe('1');
     await ui.expectAccessible();
@@ -219,7 +246,9 @@ export function releasingStories(ui: ProductionConsole): void {
     await ui.role('row', /retry\.max.*Aborted rollout/).waitFor();
     await ui.role('link', 'Release 1 change').click();
     await ui.text('Nothing can be released without').waitFor();
-    expect(await ui.button(/Release to/).isDisabled()).toBe(true);
+    await ui.role('heading', 'Nothing to release').waitFor();
+    await ui.text('There is nothing to release without').waitFor();
+    await expect.poll(() => ui.button('Release to 3 instances').isDisabled()).toBe(true);
     await billing.edit({ timeout: 20 });
     await ui.region('Changes').getByText('+ 20').waitFor();
     expect(await ui.region('Changes').innerText()).not.toContain('retry.max');
@@ -279,7 +308,9 @@ export function releasingStories(ui: ProductionConsole): void {
     await ui.dialog.getByRole('button', { name: 'Promote to all' }).click();
     await ui.field('Reason for overriding preflight').fill('v2 allows it');
     await ui.button('Promote anyway').click();
-    await ui.text('Promoted to all instances').waitFor();
+    await ui.text('Promoted to all instances early by feed-releaser').waitFor();
+    await ui.text('had baked for 0 of 300 s').waitFor();
+    expect(await ui.text('Then it is released').count()).toBe(0);
     await ui.open('/dev/feed/base?view=history');
     await effective.waitFor();
   });

@@ -45,7 +45,7 @@ export function requestStories(ui: ProductionConsole): void {
 
     await edit({ 'retry.max': 9 });
     await team.releaser.release({ env: 'dev', documents, policy: { rollBack: true } });
-    await ui.open('/dev/till/billing/released');
+    await ui.open('/dev/till/billing/released/3');
     await ui.text('The failures ended after the rollback.').waitFor({ timeout: 90_000 });
     expect(await ui.region('Result').innerText()).toMatch(
       /rolled back automatically: ([\d,]+) requests, \1 failed \(0 of [\d,]+ before\)/,

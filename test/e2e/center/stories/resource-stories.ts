@@ -56,6 +56,7 @@ export function resourceStories(ui: ProductionConsole): void {
 
     await set('a wrong password');
     await team.release('dev', 'billing');
+    await ui.role('link', 'Open release 3').click();
     await ui.role('status').getByText('2 failed').waitFor();
     await ui.role('row', /pod-1.*database threw VerificationError/).waitFor();
     await ui.open('/dev');

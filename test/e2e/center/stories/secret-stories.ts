@@ -75,6 +75,7 @@ export function secretStories(ui: ProductionConsole): void {
     await expect.poll(async () => (await team.viewer.namespace(name)).draft?.content).toContain('typed');
 
     await ui.open('/dev/bank/billing?view=compare');
+    await ui.role('row', /db\.password.* •+ –$/).waitFor();
     await ui.field('db.password').check();
     await click('Promote 1 change to prod draft');
     await ui.role('link', 'Open prod draft').waitFor();
@@ -82,6 +83,9 @@ export function secretStories(ui: ProductionConsole): void {
     const { secrets } = fixture.center('bank-admin', fixture.cluster.urls[1]);
     const promoted = await secrets.reveal({ ...name, env: 'prod' }, { path: 'db.password', from: 'draft' });
     expect(promoted.value).toBe('hunter2');
+
+    await ui.open('/prod/bank/billing?view=compare');
+    await ui.role('row', /db\.password.* Change this secret in dev – •+$/).waitFor();
 
     await ui.open('/dev');
     await ui.text('Revealed db.password in bank/billing').waitFor();
@@ -103,12 +107,8 @@ export function secretStories(ui: ProductionConsole): void {
     await page.getByLabel('Key', { exact: true }).fill('tablePassword');
     await page.getByLabel('Value', { exact: true }).fill('hunter1');
     await page.keyboard.press('Enter');
-    // An answer would save the earlier value, so a correction withdraws the question.
-    await ui.button('Encrypt and save').waitFor();
-    await page.getByLabel('Value', { exact: true }).fill('hunter3');
-    await ui.button('Encrypt and save').waitFor({ state: 'hidden' });
-    await page.keyboard.press('Enter');
     await answer('tablePassword', 'Encrypt and save');
+    await ui.button('Cancel').click();
 
     await ui.button(/Paste/).click();
     await page.locator('textarea').fill('PAGE_TOKEN=op#en');
@@ -120,8 +120,9 @@ export function secretStories(ui: ProductionConsole): void {
 
     await ui.open('/dev/safe/billing?view=text');
     await page.locator('.cm-content').fill(`${await content()}textPassword: hunter2\n`);
-    // Leaving the editor would lose the text, so the page stays and asks.
+    // The text waits for the answer, also after the user has left the editor.
     await ui.role('link', 'Table').click();
+    await ui.role('status', 'Unsaved edits').getByRole('link').click();
     await answer('textPassword', 'Encrypt and save');
     expect(await content()).toMatch(/^tablePassword: .?enc:.*\nPAGE_TOKEN: .?open.?\ntextPassword: .?enc:/);
   });

@@ -45,10 +45,9 @@ export function verdictStories(ui: ProductionConsole): void {
       );
     expect(await ui.button('Roll back').count()).toBe(0);
     await ui.expectAccessible();
-    ui.expectErrors(/status of 409/);
     await ui.open('/dev/ledger');
-    await ui.button('Roll back').click();
-    await ui.text('has already been rolled back by release 3').waitFor();
+    await ui.text('Rollback to release 1').waitFor();
+    expect(await ui.button('Roll back').count()).toBe(0);
 
     await compose(5);
     await ui.field('Roll back on failure').uncheck();
@@ -56,6 +55,10 @@ export function verdictStories(ui: ProductionConsole): void {
     await ui.field('Why must it stay').fill('the schema has changed');
     await ui.button(/Release to/).click();
     await result.getByText('No errors seen: 1 change handler').waitFor();
+    await ui.role('link', 'pod-1').last().click();
+    const instance = ui.role('complementary', 'pod-1');
+    await instance.getByText('1 change handler succeeded').waitFor();
+    expect(await instance.innerText()).not.toMatch(/no errors/i);
     await ui.open('/dev/ledger/billing?view=history&release=%222%22');
     await result.getByText('Failed and rolled back').waitFor();
     await ui.role('link', /^2 retry\.max/).waitFor();

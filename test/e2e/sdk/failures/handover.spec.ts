@@ -2,13 +2,14 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { codeWith } from '../../../docs/markdown.js';
+import { useSamples } from '../../../docs/samples.js';
 import { type Fixture } from '../../../members/member-fixture.js';
 import { quickTargets } from '../../../members/targets.js';
 import { PageProgram } from '../page-program.js';
 import { sdkFolder } from '../sdk-folder.js';
 import { shareMembers } from '../test-members.js';
 
+const samples = await useSamples('shutdown-handover');
 const sharedMember = shareMembers();
 
 /** No test lasts this long, so only a handover can free a key. */
@@ -62,12 +63,12 @@ describe.each(quickTargets)("releaseOnExit: 'always' on %s", (kind) => {
     expect((await elections.election('e', always).campaign()).isHeld()).toBe(true);
   });
 
-  it('hands over between two processes that run the sample of docs/reference/locks.md', async () => {
+  it('hands over between two processes that run the sample of the manual', async () => {
     const fixture = await sharedMember(kind);
     const program = `
       import { createClient } from '@conclave/client';
       const client = createClient({ endpoints: ['${fixture.member.url}'] });
-      ${await codeWith('docs/reference/locks.md', "election('billing'")}
+      ${samples.take("election('billing'").code}
       await election.campaign();
       console.log('leads');`;
     const { elections, leases } = fixture.client();

@@ -248,6 +248,7 @@ export const follows: Readonly<Record<string, Wait>> = {
     await world.back;
     await resource.close();
   }),
+  'ConfigRef.current$': refThat((ref) => subscribed(() => ref.current$)),
   'ConfigRef.select': refThat((ref) => subscribed(() => ref.select((value) => value.n))),
   configCenterLoader: async (world) => (await nest()).configurationLoader(world),
   'start of a Nest application': async (world) => (await nest()).applicationStart(world),
@@ -314,7 +315,7 @@ export const others: Readonly<Record<string, string>> = {
   ...all('TypeOrmTransactionManager', ['transaction'], database),
   ...all('TypeOrmQueryRunner', ['query'], database),
   ...all('EmbeddedMember', ['compact', 'expireLease', 'replaceStore', 'stop'], member),
-  ...all('FakeConclave', ['advance', 'expireLease', 'settle'], member),
+  ...all('FakeConclave', ['advance', 'expireLease', 'publish', 'publishAll', 'settle'], member),
   ...all('TestConclave', ['fireCron', 'publish', 'publishAll'], member),
   startEmbedded: member,
 };

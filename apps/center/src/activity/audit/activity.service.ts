@@ -14,7 +14,6 @@ import {
   currentKey,
   decodeAudit,
   parseRef,
-  type SecretPaths,
 } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { type Principal } from '../../platform/access/principal.js';
@@ -190,14 +189,14 @@ export class ActivityService {
   /** Leaves out the releases that are no longer kept. Each namespace's secret flags are read once per request. */
   private async previews(releases: readonly ReleaseId[]): Promise<ReadonlyMap<ReleaseId, ActivityRelease>> {
     const found = new Map<ReleaseId, ActivityRelease>();
-    const secrets = new Map<string, SecretPaths>();
-    for (const [at, preview] of (await this.digests.previews(releases)).entries()) {
+    const previews = await this.digests.previews(releases);
+    const secrets = await this.declaredSecrets.ofEach(
+      releases.filter((_, at) => previews[at] !== undefined).map(({ id }) => id),
+    );
+    for (const [at, preview] of previews.entries()) {
       if (preview === undefined) continue;
       const { id, number } = releases[at]!;
-      const key = currentKey(id);
-      const paths = secrets.get(key) ?? (await this.declaredSecrets.of(id));
-      secrets.set(key, paths);
-      const changes = maskedChanges(preview.changes, paths);
+      const changes = maskedChanges(preview.changes, secrets.get(currentKey(id))!);
       found.set(releases[at]!, {
         app: id.app,
         namespace: id.namespace,

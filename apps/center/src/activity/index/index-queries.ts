@@ -1,6 +1,6 @@
 import { type AuditQuery, CenterError, type Grant } from '@conclave/center-api';
 import { centerPrefixes, encodeNumber, type Place } from '@conclave/config-model';
-import { type DataSource, type SelectQueryBuilder } from 'typeorm';
+import { type DataSource, Not, type SelectQueryBuilder } from 'typeorm';
 import { type Principal } from '../../platform/access/principal.js';
 import { type Deletions } from '../../platform/store/tombstones.js';
 import { IndexedAudit } from './entities/indexed-audit.js';
@@ -14,20 +14,15 @@ export interface TextQuery {
   readonly kind: IndexedText['kind'];
   /** The words in lower case. A result must contain all of them. */
   readonly words: readonly string[];
-  readonly env?: string;
+  readonly env?: string | undefined;
   /** The namespaces to search. `*` stands for every name. */
   readonly places: readonly Pick<Grant, 'env' | 'app' | 'namespace'>[];
   /** The deleted objects, which are not searched. */
   readonly deleted?: readonly Place[];
-  readonly limit: number;
-  /** Changes or drops a match before the limit applies. */
-  readonly mask?: (row: IndexedText) => Promise<IndexedText | undefined>;
 }
 
-/**
- * The maximum number of matches that are ranked. Without a limit, a frequent word would make the search slow.
- */
-const consideredMax = 500;
+/** The number of matches that are read and ranked together. Ranking all would make a frequent word slow. */
+const batchSize = 500;
 
 /**
  * The queries of the index. User input is passed as parameters, and `%` and `_` in it have no special
@@ -37,18 +32,10 @@ export class IndexQueries {
   constructor(private readonly database: DataSource) {}
 
   /**
-   * Searches texts. Rows whose path equals the input come first, then the shortest paths that contain it,
-   * then all other matches.
+   * Searches texts, and reads only as many as the caller consumes. Rows whose path equals the input come first. Within
+   * each batch of the others, the shortest paths that contain the input come first.
    */
-  async texts({
-    kind,
-    words,
-    env,
-    places,
-    deleted = [],
-    limit,
-    mask,
-  }: TextQuery): Promise<readonly IndexedText[]> {
+  async *texts({ kind, words, env, places, deleted = [] }: TextQuery): AsyncGenerator<IndexedText> {
     const typed = words.join(' ');
     const asked = (): SelectQueryBuilder<IndexedText> => {
       const query = this.database
@@ -59,32 +46,18 @@ export class IndexQueries {
         .andWhere(...outside('t', deleted));
       return env === undefined ? query : query.andWhere({ env: storable(env) });
     };
-    const named = await orUnavailable(
-      asked()
-        .andWhere({ name: storable(typed) })
-        .take(limit)
-        .getMany(),
-    );
-    const fitting = asked();
+    const name = storable(typed);
+    for await (const rows of batches(asked().andWhere({ name }))) yield* rows;
+    const fitting = asked().andWhere({ name: Not(name) });
     for (const [at, word] of words.entries()) {
       fitting.andWhere(...containsPath('t.folded', `word${at}`, word));
     }
-    const others = await orUnavailable(fitting.take(consideredMax).getMany());
-    const seen = new Set(named.map(({ id }) => id));
-    const ranked = others
-      .filter(({ id }) => !seen.has(id))
-      .map((row) => ({
-        row,
-        rank: hasWords(row.name, words) ? unescapedDots(row.name).length : Infinity,
-      }))
-      .sort((a, b) => (a.rank === b.rank ? a.row.id - b.row.id : a.rank - b.rank));
-    const found: IndexedText[] = [];
-    for (const row of [...named, ...ranked.map((each) => each.row)]) {
-      if (found.length >= limit) break;
-      const shown = mask === undefined ? row : await mask(row);
-      if (shown !== undefined) found.push(shown);
+    for await (const rows of batches(fitting)) {
+      yield* rows
+        .map((row) => ({ row, rank: hasWords(row.name, words) ? unescapedDots(row.name).length : Infinity }))
+        .sort((a, b) => (a.rank === b.rank ? a.row.id - b.row.id : a.rank - b.rank))
+        .map(({ row }) => row);
     }
-    return found;
   }
 
   /** The keys of the matching audit entries that the principal can read, highest revision first. */
@@ -149,6 +122,16 @@ export class IndexQueries {
       .andWhere(`(c.source = a.source OR c.source NOT LIKE '${centerPrefixes.audit}%')`)
       .andWhere(hasPath);
     query.andWhere(`EXISTS ${paths.getQuery()}`, parameters);
+  }
+}
+
+async function* batches(query: SelectQueryBuilder<IndexedText>): AsyncGenerator<readonly IndexedText[]> {
+  for (let lastId = 0; ;) {
+    const page = query.clone().andWhere('t.id > :lastId', { lastId });
+    const rows = await orUnavailable(page.orderBy('t.id').limit(batchSize).getMany());
+    yield rows;
+    if (rows.length < batchSize) return;
+    lastId = rows.at(-1)!.id;
   }
 }
 

@@ -73,7 +73,7 @@ async function valueTexts(
   const document = content === undefined ? await releaseOf(id, release) : { content, format };
   const values = (document && valuesOf(document)) ?? new Map<string, ConfigValue>();
   return [...values].map(([path, value]) =>
-    textRow({ source: currentKey(id), kind: 'value', id, path, release, text: shown(value) }),
+    textRow({ source: currentKey(id), kind: 'value', id, path, release, text: searchableText(value) }),
   );
 }
 
@@ -154,7 +154,7 @@ function textRow({ source, kind, id, path, release, text }: FoundText): IndexedR
 }
 
 /** The searchable text of a value. Sealed values are left out. */
-function shown(value: ConfigValue): string {
+export function searchableText(value: ConfigValue): string {
   const text = typeof value === 'string' ? value : JSON.stringify(value);
   return isSealed(text) ? '' : text;
 }

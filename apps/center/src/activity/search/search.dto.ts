@@ -1,7 +1,7 @@
-import { type SearchQuery } from '@conclave/center-api';
+import { searchLimitMax, type SearchQuery } from '@conclave/center-api';
 import { ApiProperty } from '@nestjs/swagger';
 import { IsString, MaxLength } from 'class-validator';
-import { limitMax, OptionalNumber, OptionalText, textMax } from '../../platform/dto/query-fields.js';
+import { OptionalNumber, OptionalText, textMax } from '../../platform/dto/query-fields.js';
 
 export class SearchQueryDto implements SearchQuery {
   @ApiProperty({
@@ -15,6 +15,6 @@ export class SearchQueryDto implements SearchQuery {
   @OptionalText('Only this environment, and items without an environment.')
   readonly env?: string;
 
-  @OptionalNumber('Results per kind; default 8.', 1, limitMax)
+  @OptionalNumber('Results per group; default 8.', 1, searchLimitMax)
   readonly limit?: number;
 }

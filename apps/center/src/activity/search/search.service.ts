@@ -1,25 +1,25 @@
-import { CenterError, type Found, type SearchQuery, type SearchResult } from '@conclave/center-api';
-import { decodeNumber, isWithin, type NamespaceId } from '@conclave/config-model';
+import {
+  CenterError,
+  type Found,
+  groupOfFound,
+  type SearchQuery,
+  type SearchResult,
+} from '@conclave/center-api';
 import { Injectable } from '@nestjs/common';
-import { type Principal } from '../../platform/access/principal.js';
-import { DeclaredSecrets } from '../../fleet/declared/declared-secrets.js';
-import { searchMask } from './masked-search.js';
 import { CatalogueService } from '../../catalogue/catalogue.service.js';
-import { CenterIndex } from '../index/center-index.js';
-import { type IndexedText } from '../index/entities/indexed-text.js';
-import { NewestAudit } from '../index/newest-audit.js';
+import { DeclaredSecrets } from '../../fleet/declared/declared-secrets.js';
 import { InstanceService } from '../../fleet/instance/instance.service.js';
-import { PublicNamespaces } from '../../platform/store/public-namespaces.js';
-import { Tombstones } from '../../platform/store/tombstones.js';
-import { excerpt } from './excerpt.js';
+import { type Principal } from '../../platform/access/principal.js';
+import { CenterIndex } from '../index/center-index.js';
+import { NewestAudit } from '../index/newest-audit.js';
 import { fitting, foundApp, foundInstance, foundNamespace } from './found-names.js';
+import { ValueMatcher } from './value-matcher.js';
+import { ValueSearch } from './value-search.js';
 
 const limitDefault = 8;
 const wordsMax = 8;
 
-/**
- * Searches names, values and releases. Names come from the store, so they are found even without an index.
- */
+/** Searches names, values and releases. Names and drafts come from the store, so they are found even without an index. */
 @Injectable()
 export class SearchService {
   constructor(
@@ -27,8 +27,7 @@ export class SearchService {
     private readonly instances: InstanceService,
     private readonly index: CenterIndex,
     private readonly newest: NewestAudit,
-    private readonly tombstones: Tombstones,
-    private readonly publics: PublicNamespaces,
+    private readonly values: ValueSearch,
     private readonly declaredSecrets: DeclaredSecrets,
   ) {}
 
@@ -36,49 +35,29 @@ export class SearchService {
     principal.checkAnyRole();
     const words = text.toLowerCase().split(/\s+/).filter(Boolean).slice(0, wordsMax);
     if (words.length === 0) return { found: [], isIndexing: false };
-    const names = await this.names(principal, words, env, limit);
+    const scope = { principal, env, matcher: new ValueMatcher(this.declaredSecrets, words) };
+    const names = await this.names(principal, words, env);
+    // One result beyond the limit shows that a group was cut.
+    const drafted = await first(limit + 1, this.values.drafted(scope));
     try {
       const queries = await this.index.queries();
       const isIndexing = !(await this.index.has(await this.newest.revision()));
-      const shared = await this.publicPlaces(principal);
-      const deleted = (await this.tombstones.read()).all
-        .map(({ object }) => object)
-        .filter(
-          (object) => principal.may('viewer', object) || shared.some((place) => isWithin(object, place)),
-        );
-      const asked = { words, limit, deleted, ...(env === undefined ? {} : { env }) };
-      const texts = [
-        ...(await queries.texts({
-          ...asked,
-          kind: 'value',
-          mask: searchMask(this.declaredSecrets, words),
-          places: [...principal.grants, ...shared],
-        })),
-        ...(await queries.texts({ ...asked, kind: 'release', places: principal.grants })),
-      ];
-      return { found: [...names, ...texts.map((row) => foundText(row, words))], isIndexing };
+      const released = await first(limit + 1, this.values.released(queries, scope));
+      const inherited = await first(limit + 1, this.values.inherited(queries, scope));
+      const releases = await first(limit + 1, this.values.releases(queries, scope));
+      return { ...limited([...names, released, inherited, drafted, releases], limit), isIndexing };
     } catch (error) {
       if (!(error instanceof CenterError)) throw error;
-      return { found: names, isIndexing: false, missing: error.message };
+      return { ...limited([...names, drafted], limit), isIndexing: false, missing: error.message };
     }
   }
 
-  /** The public namespaces of other teams, in the environments where the principal has a role. */
-  private async publicPlaces(principal: Principal): Promise<readonly NamespaceId[]> {
-    const envs = new Set(principal.grants.map(({ env }) => env));
-    const refs = [...(await this.publics.read()).values()];
-    return (envs.has('*') ? ['*'] : [...envs])
-      .flatMap((env) => refs.map((ref) => ({ env, ...ref })))
-      .filter((place) => !principal.may('viewer', place));
-  }
-
-  /** Searches apps, namespaces and instances, with a limit for each kind. */
+  /** Searches apps, namespaces and instances. */
   private async names(
     principal: Principal,
     words: readonly string[],
     env: string | undefined,
-    limit: number,
-  ): Promise<readonly Found[]> {
+  ): Promise<readonly (readonly Found[])[]> {
     const { catalogue, instances } = this;
     const fits = fitting(words);
     const envs = env === undefined ? (await catalogue.envs(principal)).map(({ name }) => name) : [env];
@@ -97,14 +76,20 @@ export class SearchService {
       );
       running.push(...called.map((found) => foundInstance(each, found)));
     }
-    return [apps, namespaces, running].flatMap((found) => found.slice(0, limit));
+    return [apps, namespaces, running];
   }
 }
 
-function foundText(
-  { kind, env, app, namespace, path, release, text }: IndexedText,
-  words: readonly string[],
-): Found {
-  const place = { kind, env, app, namespace, release: decodeNumber(release).toString() };
-  return { ...place, ...(kind === 'value' ? { path } : {}), text: excerpt(text, words) };
+async function first(count: number, results: AsyncIterable<Found>): Promise<readonly Found[]> {
+  const found: Found[] = [];
+  for await (const result of results) {
+    found.push(result);
+    if (found.length === count) break;
+  }
+  return found;
+}
+
+function limited(groups: readonly (readonly Found[])[], limit: number): Pick<SearchResult, 'found' | 'more'> {
+  const more = groups.filter(({ length }) => length > limit).map(([found]) => groupOfFound(found!));
+  return { found: groups.flatMap((group) => group.slice(0, limit)), ...(more.length > 0 && { more }) };
 }

@@ -1,10 +1,10 @@
 import { attemptResult, type WebhookAttempt, type WebhookPayload } from '@conclave/center-api';
-import { compare, op, type Revision } from '@conclave/client';
-import { type NamespaceId, type NamespaceRef, releaseKey } from '@conclave/config-model';
+import { compare, op } from '@conclave/client';
 import { type Changes } from '../../pipeline/changes/changes.js';
 import { type Term } from '../../platform/jobs/job.js';
 import { type CenterClock, type DefectLog, type StoreClient } from '../../platform/runtime/runtime.js';
 import { type StoreWriter } from '../../platform/store/store-writer.js';
+import { affectedByEvent } from './affected-namespaces.js';
 import { type AuditFeed, type FeedPage } from './audit-feed.js';
 import { type ChatPacer, withAttemptTime } from './chat-pacer.js';
 import { filtered, messageOf } from './payload.js';
@@ -80,7 +80,7 @@ export class DeliveryQueue {
       const payload =
         entry.payload &&
         (await filtered(entry.payload, this.row, (released) =>
-          this.affectedBy(released, entry.payload!, entry.revision),
+          affectedByEvent(this.context, released, entry.payload!, entry.revision),
         ));
       if (payload !== undefined) return this.deliver(progress, payload, { entries: entries.slice(at), end });
     }
@@ -89,20 +89,6 @@ export class DeliveryQueue {
     this.skipped += entries.length;
     if (this.skipped >= skippedMax) await this.save(this.progress);
     return 0;
-  }
-
-  /** A failure or a verdict is audited after its release, so the values have changed at an earlier revision. */
-  private async affectedBy(
-    released: readonly NamespaceId[],
-    { type, data }: WebhookPayload,
-    auditedAt: Revision,
-  ): Promise<readonly NamespaceRef[]> {
-    const { client, changes } = this.context;
-    const number = data.namespaces[0]?.release ?? '';
-    if (type !== 'release.failed' && type !== 'release.concluded')
-      return changes.affectedBy(released, auditedAt);
-    const row = /^\d+$/.test(number) ? await client.kv.get(releaseKey(released[0]!, BigInt(number))) : null;
-    return row === null ? [] : changes.affectedBy(released, row.modRevision);
   }
 
   private async load(): Promise<Progress> {

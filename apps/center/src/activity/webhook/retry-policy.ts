@@ -1,6 +1,6 @@
 const delaysMs = [5_000, 30_000, 120_000];
 const delayMaxMs = 600_000;
-const ageMaxMs = 24 * 3_600_000;
+export const ageMaxMs = 24 * 3_600_000;
 /** Also bounds the retries of an event from a center whose clock is ahead. */
 const attemptsMax = 150;
 const attemptsMin = 3;

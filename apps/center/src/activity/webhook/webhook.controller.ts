@@ -14,7 +14,7 @@ export class WebhookController {
 
   @Get()
   list(@Caller() principal: Principal): Promise<readonly Webhook[]> {
-    return this.service.list(principal);
+    return this.service.list(principal, { countsWaiting: true });
   }
 
   @Post()

@@ -3,6 +3,7 @@ import { CatalogueModule } from '../../catalogue/catalogue.module.js';
 import { ChangesModule } from '../../pipeline/changes/changes.module.js';
 import { KeysModule } from '../../pipeline/keys/keys.module.js';
 import { CredentialCipher } from './credential-cipher.js';
+import { WaitingEventCounter } from './waiting-events.js';
 import { WebhookDriver } from './webhook-driver.js';
 import { WebhookSender } from './webhook-sender.js';
 import { WebhookController } from './webhook.controller.js';
@@ -11,7 +12,7 @@ import { WebhookService } from './webhook.service.js';
 @Module({
   imports: [ChangesModule, CatalogueModule, KeysModule],
   controllers: [WebhookController],
-  providers: [CredentialCipher, WebhookDriver, WebhookSender, WebhookService],
+  providers: [CredentialCipher, WaitingEventCounter, WebhookDriver, WebhookSender, WebhookService],
   exports: [WebhookService],
 })
 export class WebhookModule {}

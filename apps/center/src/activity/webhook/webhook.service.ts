@@ -4,6 +4,7 @@ import {
   chatServiceOf,
   type CreatedWebhook,
   type CreateWebhook,
+  type WaitingEvents,
   type Webhook,
   type WebhookAttempt,
   type WebhookDelivery,
@@ -23,6 +24,7 @@ import { CredentialCipher } from './credential-cipher.js';
 import { messageOf } from './payload.js';
 import { goneStatus } from './retry-policy.js';
 import { newSecret } from './signature.js';
+import { WaitingEventCounter } from './waiting-events.js';
 import {
   type Credentials,
   decodeProgress,
@@ -51,17 +53,25 @@ export class WebhookService {
     private readonly catalogue: Catalogue,
     private readonly random: CenterRandom,
     private readonly cipher: CredentialCipher,
+    private readonly waiting: WaitingEventCounter,
   ) {}
 
-  async list(principal: Principal): Promise<readonly Webhook[]> {
+  async list(
+    principal: Principal,
+    { countsWaiting = false }: { readonly countsWaiting?: boolean } = {},
+  ): Promise<readonly Webhook[]> {
     principal.checkAdministrator();
     const { entries, revision } = await this.client.kv.range(webhookRoot, { prefix: true });
     const progress = await this.client.kv.range(progressRoot, { prefix: true, revision });
     const byKey = new Map(progress.entries.map((entry) => [entry.key, entry]));
-    return entries.flatMap(({ text }) => {
-      const row = decodeWebhook(text);
-      return row === undefined ? [] : [viewOf(row, deliveryOf(row, byKey.get(progressRoot + row.name)))];
-    });
+    const rows = entries.flatMap(({ text }) => decodeWebhook(text) ?? []);
+    return Promise.all(
+      rows.map(async (row) => {
+        const stored = byKey.get(progressRoot + row.name);
+        const waiting = countsWaiting ? await this.waitingOf(row, stored) : undefined;
+        return viewOf(row, { ...deliveryOf(row, stored), ...(waiting && { waiting }) });
+      }),
+    );
   }
 
   async create(principal: Principal, webhook: CreateWebhook): Promise<CreatedWebhook> {
@@ -126,6 +136,12 @@ export class WebhookService {
       ],
     );
     if (revision === undefined) throw notFound(name);
+  }
+
+  private async waitingOf(row: WebhookRow, stored: Entry | undefined): Promise<WaitingEvents | undefined> {
+    const progress = stored && decodeProgress(stored.text);
+    if (progress?.retry === undefined || progress.lastAttempt === undefined) return undefined;
+    return this.waiting.count(row, progress.cursor, progress.lastAttempt.at);
   }
 
   private async newRow(

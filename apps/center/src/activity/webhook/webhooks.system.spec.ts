@@ -127,6 +127,26 @@ describe('webhook delivery', () => {
     expect(mail.messages).toEqual([]);
   });
 
+  it('counts the events that wait behind a failing one, without those that its filter excludes', async () => {
+    const receiver = await subscribe({ envs: ['prod'] });
+    const waiting = async () => (await service().list(ann, { countsWaiting: true }))[0]?.delivery.waiting;
+    await request(['delivered'], now());
+    await eventually(delivery).toMatchObject({ delivered: 1 });
+    expect(await waiting()).toBeUndefined();
+    receiver.response = 500;
+    await request(['first', 'second'], now());
+    await eventually(waiting).toEqual({ count: 2, hasMore: false });
+    await request(['elsewhere'], now(), 'dev');
+    await request(['third'], now());
+    expect(await waiting()).toEqual({ count: 3, hasMore: false });
+    for (const batch of ['x', 'y'])
+      await request(
+        Array.from({ length: 100 }, (_, at) => batch + at),
+        now(),
+      );
+    expect(await waiting()).toMatchObject({ hasMore: true });
+  });
+
   it.each(['seconds', 'a date'])('waits for a Retry-After with %s', async (kind) => {
     const receiver = await subscribe();
     const header = kind === 'seconds' ? '20' : new Date(now() + 20_000).toUTCString();

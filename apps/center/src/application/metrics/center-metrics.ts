@@ -5,7 +5,7 @@ import { Jobs } from '../../platform/jobs/jobs.js';
 import { CenterClock, DefectLog } from '../../platform/runtime/runtime.js';
 import { after, every } from '../../platform/runtime/timing.js';
 import { Collector } from './collector.js';
-import { type CenterSample, sample } from './metric-catalogue.js';
+import { centerMetrics, type CenterSample, sample } from './metric-catalogue.js';
 import { StateSamples } from './state-samples.js';
 
 const refreshMs = 5_000;
@@ -45,6 +45,16 @@ export class CenterMetrics {
       const status = Math.floor(response.statusCode / 100);
       counts.set(status, (counts.get(status) ?? 0) + 1);
     });
+  }
+
+  /** The Prometheus text format. Only a standalone center is scraped, so prom-client is loaded on demand. */
+  async render(): Promise<string> {
+    const { AggregatorRegistry } = await import('prom-client');
+    const samples = this.samples();
+    const metrics = Object.entries(centerMetrics).map(([name, [type, help]]) => {
+      return { name, help, type, aggregator: 'first', values: samples.filter((each) => each.name === name) };
+    });
+    return AggregatorRegistry.aggregate([metrics]).metrics();
   }
 
   samples(): readonly CenterSample[] {

@@ -32,18 +32,3 @@ export interface CenterSample {
 export function sample(name: CenterMetric, value: number, labels: CenterSample['labels'] = {}): CenterSample {
   return { name, labels, value };
 }
-
-/** The Prometheus text format. Label values are constants of this program, so they need no escaping. */
-export function renderSamples(samples: readonly CenterSample[]): string {
-  const lines = Object.entries(centerMetrics).flatMap(([name, [kind, help]]) => [
-    `# HELP ${name} ${help}`,
-    `# TYPE ${name} ${kind}`,
-    ...samples.filter((each) => each.name === name).map(lineOf),
-  ]);
-  return `${lines.join('\n')}\n`;
-}
-
-function lineOf({ name, labels, value }: CenterSample): string {
-  const pairs = Object.entries(labels).map(([label, text]) => `${label}="${text}"`);
-  return pairs.length === 0 ? `${name} ${value}` : `${name}{${pairs.join(',')}} ${value}`;
-}

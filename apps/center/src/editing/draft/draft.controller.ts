@@ -5,9 +5,10 @@ import {
   type SecretsPreview,
 } from '@conclave/center-api';
 import { Body, Controller, Delete, Get, HttpCode, Param, Patch, Post, Put, Query } from '@nestjs/common';
-import { ApiTags } from '@nestjs/swagger';
+import { ApiQuery, ApiTags } from '@nestjs/swagger';
 import { Author, Caller } from '../../platform/access/decorators.js';
 import { Principal } from '../../platform/access/principal.js';
+import { Compressible } from '../../platform/dto/compressible.js';
 import { NamespaceParams } from '../../platform/dto/namespace-params.js';
 import {
   DiscardDraftDto,
@@ -25,11 +26,23 @@ export class DraftController {
   constructor(private readonly drafts: DraftService) {}
 
   @Get()
-  read(@Caller() principal: Principal, @Param() name: NamespaceParams): Promise<NamespaceState> {
-    return this.drafts.read(principal, name);
+  @Compressible()
+  @ApiQuery({
+    name: 'seenCurrent',
+    required: false,
+    description:
+      'The revision of the current document that you have. If it is still current, its content and authors are left out.',
+  })
+  read(
+    @Caller() principal: Principal,
+    @Param() name: NamespaceParams,
+    @Query('seenCurrent') seenCurrent?: string,
+  ): Promise<NamespaceState> {
+    return this.drafts.read(principal, name, seenCurrent);
   }
 
   @Get('effective')
+  @Compressible()
   effective(
     @Caller() principal: Principal,
     @Param() name: NamespaceParams,
@@ -39,6 +52,7 @@ export class DraftController {
   }
 
   @Put('draft')
+  @Compressible()
   saveDraft(
     @Author() principal: Principal,
     @Param() name: NamespaceParams,
@@ -48,6 +62,7 @@ export class DraftController {
   }
 
   @Patch('draft')
+  @Compressible()
   editDraft(
     @Author() principal: Principal,
     @Param() name: NamespaceParams,

@@ -9,8 +9,8 @@ import {
 } from '@conclave/center-api';
 import { type ConfigValue, type DocumentFormat, documentFormats } from '@conclave/config-model';
 import { ApiProperty, ApiPropertyOptional } from '@nestjs/swagger';
-import { IsArray, IsBoolean, IsIn, IsObject, IsOptional, IsString } from 'class-validator';
-import { IsInt64, IsOptionalInt64 } from '../../platform/dto/int64.js';
+import { IsArray, IsBoolean, IsIn, IsObject, IsOptional, IsString, ValidateIf } from 'class-validator';
+import { IsInt64, IsOptionalInt64, keepsNullKey } from '../../platform/dto/int64.js';
 
 const transfers: readonly Transfer[] = ['import', 'promotion'];
 const autoEncryptLevels: readonly AutoEncrypt[] = ['declared', 'likely', 'all'];
@@ -105,6 +105,18 @@ export class EditDraftDto extends SecretChoicesDto implements EditDraft {
   @IsArray()
   @IsString({ each: true })
   readonly remove?: readonly string[];
+
+  @Reflect.metadata(keepsNullKey, true)
+  @ApiPropertyOptional({
+    type: 'object',
+    additionalProperties: true,
+    description:
+      'The stored values that you saw at the edited paths; leave out a path that had none. If one has changed, the edit fails with a conflict.',
+    example: { 'retry.max': 3 },
+  })
+  @ValidateIf((_, value) => value !== undefined)
+  @IsObject()
+  readonly seenValues?: Readonly<Record<string, ConfigValue>>;
 
   @ApiPropertyOptional({ description: "Conflicting paths that keep the draft's value." })
   @IsOptional()

@@ -1,5 +1,7 @@
 import {
   CenterError,
+  checkSeenValues,
+  type CurrentDocument,
   type DraftDocument,
   type EditDraft,
   editsOf,
@@ -47,6 +49,7 @@ import { mergeBases, viewableBases } from '../../platform/namespace/inheritance.
 import { canViewReleased, checkShared } from '../../platform/namespace/sharing.js';
 import {
   currentVersion,
+  type InForceDocument,
   readNamespace,
   type StoredNamespace,
 } from '../../platform/namespace/stored-namespace.js';
@@ -108,8 +111,11 @@ export class DraftService {
     private readonly draftSecrets: DraftSecrets,
   ) {}
 
-  /** @throws CenterError `not-found` (rejects). */
-  async read(principal: Principal, id: NamespaceId): Promise<NamespaceState> {
+  /**
+   * @param seenCurrent the revision of the current document that the caller already has.
+   * @throws CenterError `not-found` (rejects).
+   */
+  async read(principal: Principal, id: NamespaceId, seenCurrent?: Int64): Promise<NamespaceState> {
     const stored = await this.viewable(principal, id);
     const { declared, current } = stored;
     const secrets = await this.declaredSecrets.of(id);
@@ -119,13 +125,20 @@ export class DraftService {
       ...id,
       format: shown?.format ?? formatOf(stored),
       isPublic: declared?.public ?? false,
-      current:
-        current === undefined
-          ? null
-          : shownCurrent(current, await this.digests.lastChanges(id, current.row.release)),
+      current: current === undefined ? null : await this.currentDocument(id, current, seenCurrent),
       draft: shown,
     };
     return withSecretPaths(state, secrets);
+  }
+
+  private async currentDocument(
+    id: NamespaceId,
+    current: InForceDocument,
+    seen?: Int64,
+  ): Promise<CurrentDocument> {
+    return current.revision.toString() === seen
+      ? { ...shownCurrent(current, new Map()), content: '', isAbridged: true }
+      : shownCurrent(current, await this.digests.lastChanges(id, current.row.release));
   }
 
   /** The current release or the draft, with the values that it inherits. @throws CenterError `not-found` (rejects). */
@@ -265,7 +278,9 @@ export class DraftService {
         bases: next.extends,
       });
       encrypted = text.encrypted;
-      return { ...next, content: text.content };
+      const edited = { ...next, content: text.content };
+      if (edit.seenValues !== undefined) checkSeenValues(edits.keys(), edit.seenValues, before, edited);
+      return edited;
     };
     const chosenPaths = new Set([...setPaths, ...(edit.takeRelease ?? [])]);
     const draft = await this.rewrite(principal, id, change, { chosenPaths });

@@ -24,6 +24,8 @@ type GrayBases = ReadonlyMap<string, readonly NamespaceRef[]>;
 
 /** Bounds the work for one app, whatever its instances report. */
 const flagsMax = 10_000;
+/** Concurrent reads share their socket writes and the store's confirmation of its leader. Each can load a large report. */
+const namespacesAtOnce = 16;
 
 /**
  * The paths that an app's own classes mark as secret. Reports of other apps never count. It does not authorize.
@@ -48,6 +50,17 @@ export class DeclaredSecrets {
     ]);
     const flags = await this.flags(id, decodeFlags(entry?.text), builds, true);
     return new SecretPaths(flags.filter(([namespace]) => namespace === id.namespace).map(([, path]) => path));
+  }
+
+  /** Like {@link of} for a page with many namespaces, by the key of each one's current release. */
+  async ofEach(ids: readonly NamespaceId[]): Promise<ReadonlyMap<string, SecretPaths>> {
+    const distinct = [...new Map(ids.map((id) => [currentKey(id), id]))];
+    const found = new Map<string, SecretPaths>();
+    for (let from = 0; from < distinct.length; from += namespacesAtOnce) {
+      const batch = distinct.slice(from, from + namespacesAtOnce);
+      await Promise.all(batch.map(async ([key, id]) => found.set(key, await this.of(id))));
+    }
+    return found;
   }
 
   async masked<Holder extends { readonly changes: readonly ChangedValue[] }>(

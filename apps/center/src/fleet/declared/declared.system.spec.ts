@@ -264,6 +264,10 @@ describe('cleartext at a secret path', () => {
     await start([password]);
     expect([await search('hunter1'), await search('password hunt')]).toEqual([[], []]);
     expect(await search('db.password')).toMatchObject([{ path: 'db.password', text: secretMask }]);
+    await teams.save('shop/billing', 'db:\n  password: hunter9\n');
+    await conclave.advance('1s');
+    expect(await search('hunter9')).toEqual([]);
+    expect((await search('db.password')).at(-1)).toMatchObject({ isDraft: true, text: secretMask });
     expect(JSON.stringify(await center.audit.find(root, {}))).not.toContain('hunter');
   }, 30_000);
 

@@ -21,8 +21,9 @@ export function encodeFlags(flags: readonly (readonly [namespace: string, path: 
 export function decodeFlags(
   text: string | undefined,
 ): readonly (readonly [namespace: string, path: string])[] {
+  if (text === undefined) return [];
   try {
-    const { secrets } = JSON.parse(text ?? '') as { secrets: readonly (readonly [unknown, unknown])[] };
+    const { secrets } = JSON.parse(text) as { secrets: readonly (readonly [unknown, unknown])[] };
     return secrets.map(([namespace, path]) => [String(namespace), String(path)]);
   } catch {
     return [];

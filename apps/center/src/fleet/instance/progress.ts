@@ -85,10 +85,13 @@ class Tally {
   private readonly awaited: (readonly string[])[] = [];
   private readonly outdated: (readonly string[])[] = [];
   private pendingCanaries = 0;
+  private selected: ProgressCounts | undefined;
 
   add(taken: TakenRelease): CountedState {
     const { awaitsRestart, changedSinceStartup, trial } = taken;
-    const counted = this.counts.add(judgeInstance(taken));
+    const judgement = judgeInstance(taken);
+    const counted = this.counts.add(judgement);
+    if (trial !== undefined) (this.selected ??= new ProgressCounts()).add(judgement);
     if (counted === 'applied' && awaitsRestart !== undefined) this.awaited.push(awaitsRestart);
     if (counted === 'applied' && changedSinceStartup !== undefined) this.outdated.push(changedSinceStartup);
     if (counted === 'pending' && isRollout(trial)) this.pendingCanaries += 1;
@@ -100,10 +103,16 @@ class Tally {
     return {
       ...counts.totals(),
       ...(pendingCanaries > 0 && { pendingCanaries }),
+      ...(this.selected && { selected: selectedTotals(this.selected) }),
       ...(awaited.length === 0 ? {} : { restartNeeded: summaryOf(awaited) }),
       ...(outdated.length === 0 ? {} : { changedSinceStartup: summaryOf(outdated) }),
     };
   }
+}
+
+function selectedTotals(counts: ProgressCounts): NonNullable<Progress['selected']> {
+  const { applied, pending, rejected, failed } = counts.totals();
+  return { applied, pending, rejected, ...(failed !== undefined && { failed }) };
 }
 
 /** The gray rule of a rollout is named like that of a trial. */

@@ -4,6 +4,7 @@ import {
   type ExtendedRelease,
   type InstanceOutcome,
   type InstanceRow,
+  lateStartOf,
 } from '@conclave/config-model';
 
 /** One document in a report: a requested namespace, or one of its bases. Names are `app/namespace`. */
@@ -58,8 +59,10 @@ export function compareRelease(
 }
 
 function restartOutcome(
-  { restart }: InstanceRow,
+  { restart, health }: InstanceRow,
   state: NonNullable<InstanceRow['restart']>,
 ): { readonly outcome?: InstanceOutcome } {
-  return restart === state ? { outcome: { state, cause: 'restart' } } : {};
+  if (restart !== state) return {};
+  const reason = state === 'in-progress' ? lateStartOf(health) : undefined;
+  return { outcome: { state, cause: 'restart', ...(reason !== undefined && { reason }) } };
 }

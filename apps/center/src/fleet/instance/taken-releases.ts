@@ -10,6 +10,7 @@ import {
   type AppliedRelease,
   chooseGray,
   type CurrentRow,
+  type ExtendedRelease,
   formatRef,
   type GrayRow,
   type InstanceId,
@@ -61,7 +62,7 @@ function runningNamespace(
     state: compared.state === 'pending' ? 'pending' : state,
     ...(compared.outcome && { outcome: compared.outcome }),
     release: release.toString(),
-    ...(applied.running === undefined ? {} : { keptRelease: applied.running.release.toString() }),
+    ...keptOf(applied.running),
     ...(gray === undefined ? {} : { gray }),
     ...(error === undefined ? {} : { error }),
     ...(applied.causes === undefined ? {} : { causes: causesOf(name, applied) }),
@@ -72,6 +73,11 @@ function runningNamespace(
     ...(changedSinceStartup && { changedSinceStartup }),
     ...trialOf(expected),
   };
+}
+
+function keptOf(kept: ExtendedRelease | undefined): Pick<InstanceNamespace, 'keptRelease' | 'keepsDraft'> {
+  if (kept === undefined) return {};
+  return { keptRelease: kept.release.toString(), ...(kept.gray !== undefined && { keepsDraft: true }) };
 }
 
 function trialOf(expected: CurrentRow | GrayRow | undefined): { readonly trial?: string } {
@@ -145,6 +151,8 @@ function extendedNamespaces(
       state: state === 'missing' ? 'pending' : state,
       ...(outcome && { outcome }),
       release: running.release.toString(),
+      ...(running.gray !== undefined && { gray: running.gray }),
+      ...keptOf(applied.running?.extends?.get(below)),
       ...(running.awaitsRestart === undefined ? {} : { awaitsRestart: running.awaitsRestart }),
       ...(running.changedSinceStartup && { changedSinceStartup: running.changedSinceStartup }),
       ...trialOf(expected),

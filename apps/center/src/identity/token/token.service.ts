@@ -51,7 +51,8 @@ export class TokenService {
 
   async list(principal: Principal): Promise<readonly AppToken[]> {
     checkAppAdmin(principal);
-    const [names, { clients }] = await Promise.all([this.users.users(), this.clients.list()]);
+    const [names, seen] = await Promise.all([this.users.users(), this.clients.list()]);
+    const { clients, silentMembers, areClientsUnknown = false } = seen;
     const places = names.flatMap((name) => {
       const place = placeOf(name);
       return place === undefined || !isAppAdmin(principal, place) ? [] : [{ name, ...place }];
@@ -63,6 +64,7 @@ export class TokenService {
           ...token,
           rights,
           clients: clients.filter(({ client }) => client.isConnected && client.user === token.name).length,
+          ...(areClientsUnknown || silentMembers.length > 0 ? { isUsageUnknown: true } : {}),
           ...(coversAppScope(rights, token) ? {} : { needsUpgrade: true }),
         };
       }),

@@ -26,7 +26,7 @@ import { Tombstones } from '../../platform/store/tombstones.js';
 import { DocumentSecrets } from '../keys/document-secrets.js';
 import {
   certainLeaves,
-  effectiveDifference,
+  EffectiveDifferences,
   type EffectiveLeaf,
   type Layers,
   type Version,
@@ -165,9 +165,10 @@ export class Changes {
   async affectedBy(released: readonly NamespaceId[], revision: Revision): Promise<readonly NamespaceRef[]> {
     const { ids, before, after } = await this.past(Principal.anybody, released, revision);
     const masking = this.newMasking();
+    const differences = new EffectiveDifferences();
     const affected: NamespaceRef[] = [];
     for (const { app, namespace } of ids.filter((id) => !includesRef(released, id))) {
-      const { leaves } = await effectiveDifference({ app, namespace }, before, after);
+      const { leaves } = await differences.of({ app, namespace }, before, after);
       if ((await Promise.all(leaves.map((leaf) => masking.isChange(leaf)))).includes(true))
         affected.push({ app, namespace });
     }
@@ -224,6 +225,7 @@ export class Changes {
     masking: Masking = this.newMasking(),
   ): Promise<readonly EffectiveChange[]> {
     const shown: EffectiveChange[] = [];
+    const differences = new EffectiveDifferences();
     let room = leavesMax;
     for (const [at, id] of ids.entries()) {
       const { app, namespace } = id;
@@ -233,8 +235,8 @@ export class Changes {
       }
       if ((await after(id))?.isVisible !== true) continue;
       const { leaves, inherits, hasGap } = caller.may('viewer', id)
-        ? await effectiveDifference(id, withPublicPast(before), withPublicPast(after))
-        : await effectiveDifference(id, before, after);
+        ? await differences.of(id, withPublicPast(before), withPublicPast(after))
+        : await differences.of(id, before, after);
       const visible = await visibleLeaves(masking, certainLeaves(leaves, hasGap));
       const changes = await Promise.all(visible.leaves.slice(0, room).map((leaf) => masking.leaf(id, leaf)));
       const isPartial = visible.isPartial || visible.leaves.length > room || hasGap;

@@ -202,7 +202,7 @@ function missingKeys({ env, documents, caller }: Proposal, instances: readonly I
   const message =
     `these instances have not reported a key for the secrets of ${documents.map(({ id }) => refText(id)).join(', ')}, ` +
     `so they would reject the release and could not restart: ${lacking.slice(0, namedMax).join(', ')}${more}; ` +
-    `nothing was released; set their CONCLAVE_SECRET_KEY (\`conclave config keys show APP --env ${env}\`), ` +
+    `nothing was released; set the key in their CONCLAVE_URL, or without one their CONCLAVE_SECRET_KEY (\`conclave config keys show APP --env ${env}\`), ` +
     'or override this check with --allow-missing-keys REASON';
   return new CenterError({ code: 'invalid', reason: 'missing-keys', message });
 }

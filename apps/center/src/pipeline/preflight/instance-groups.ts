@@ -1,4 +1,4 @@
-import { type InstanceRow, isFailing, preflightCapability } from '@conclave/config-model';
+import { type InstanceRow, isFailing, preflightCapability, restartCapability } from '@conclave/config-model';
 import { type Report } from '../../fleet/instance/taken-releases.js';
 import { failedNames } from '../../fleet/instance/troubles.js';
 import { type CheckTarget } from './open-check.js';
@@ -18,6 +18,8 @@ export interface InstanceGroup {
   readonly targets: readonly GroupTarget[];
   /** The namespaces whose gray releases it runs. Empty if one of its instances runs only current releases. */
   readonly gray: readonly string[];
+  /** True when all its instances restart for a release. */
+  readonly canRestart: boolean;
   /** The names of all its instances. */
   readonly members: readonly string[];
 }
@@ -52,6 +54,7 @@ export function instanceGroups(reports: readonly Report[]): readonly InstanceGro
       instances: members.length,
       targets: responds(row) ? bestFirst(members).map(targetOf) : [],
       gray: responds(row) && members.every(isGray) ? [...new Set(members.flatMap(grayNames))] : [],
+      canRestart: members.every((member) => member.row.capabilities?.includes(restartCapability)),
       members: members.map((member) => member.id.instance),
     };
   });

@@ -23,7 +23,7 @@ const quotedMax = 5;
 /** The result of one group, with the details that the caller may view. */
 export function groupResult(
   proposal: Proposal,
-  { app, build, instances, targets }: InstanceGroup,
+  { app, build, instances, targets, canRestart }: InstanceGroup,
   response: GroupResponse | NotCheckedReason,
   markQuotes: QuoteMarker,
 ): PreflightGroup {
@@ -35,6 +35,7 @@ export function groupResult(
     instances,
     ...(build === undefined ? {} : { build }),
     ...findings,
+    ...(canRestart && findings.restartKeys && { canRestart }),
     // Without a response, the message is the center's own.
     violations: findings.checkedBy.length === 0 ? findings.violations : findings.violations.map(markQuotes),
   });

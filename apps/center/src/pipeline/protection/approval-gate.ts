@@ -12,7 +12,7 @@ import {
   userKind,
 } from '@conclave/center-api';
 import { compare, type Entry, op, type Revision } from '@conclave/client';
-import { decodeRelease, namesOfActor, releaseKey } from '@conclave/config-model';
+import { decodeRelease, namesOfActor, type ReleaseApproval, releaseKey } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { Access } from '../../platform/access/access.js';
 import { LinkedAccounts } from '../../platform/access/linked-accounts.js';
@@ -73,6 +73,15 @@ export class ApprovalGate {
 
   async isProtected(env: string): Promise<boolean> {
     return (await this.protections.since(env)) !== undefined;
+  }
+
+  /** True when a user may skip the rest of a rollout's plan, if their roles allow a promotion. */
+  async mayExceedPlan(
+    caller: Proposal['caller'],
+    env: string,
+    approval: ReleaseApproval | undefined,
+  ): Promise<boolean> {
+    return isApprover(caller, approval) || !(await this.isProtected(env));
   }
 
   /** Why a user cannot be the second person for a change, whatever their roles. */
@@ -257,10 +266,14 @@ function shortened(result: Preflight): Preflight {
   };
 }
 
+function isApprover({ actor }: Proposal['caller'], approval: ReleaseApproval | undefined): boolean {
+  return actor.name === approval?.by;
+}
+
 /** The approval covered the plan and the overrides of the start, so only its approver can go beyond them. */
 function promotionClearance({ env, caller, promotion }: Proposal): Clearance {
   const approval = promotion?.approval;
-  if (promotion?.exceedsPlan === true && caller.actor.name !== approval?.by) {
+  if (promotion?.exceedsPlan === true && !isApprover(caller, approval)) {
     const message =
       `'${env}' is protected, so only the user who approved this rollout can skip its remaining steps or override its checks; ` +
       'nothing was changed; let it continue, or abort it and request a release' +

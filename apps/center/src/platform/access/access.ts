@@ -85,20 +85,27 @@ export class Access {
 
   /** Who sends a request, and how users sign in. It also works without a login. */
   async sessionOf(headers: IncomingHttpHeaders): Promise<Session> {
-    const session = await this.principalOf(headers, false).then(
-      (principal) => principal.session,
-      (error: unknown): Session => {
-        if (error instanceof CenterError && error.code === 'login-needed')
-          return { needsLogin: true, grants: [] };
-        throw error;
-      },
-    );
+    const session = await this.callerOf(headers);
     if (!session.needsLogin) return session;
     // Root must be able to log in and repair the provider's row.
     const provider = await this.rows.get('provider', '', false).catch(() => undefined);
     if (provider === undefined) return session;
     const { label, contact } = provider.row;
     return { ...session, sso: session.user === undefined ? { label } : { label, contact } };
+  }
+
+  /** A request without credentials needs no quorum, so the console can show its login page during an outage. */
+  private async callerOf(headers: IncomingHttpHeaders): Promise<Session> {
+    const loggedOut: Session = { needsLogin: true, grants: [] };
+    const isEnabled = (await this.accounts?.describe('', false))?.isEnabled === true;
+    if (isEnabled && sessionIdsOf(headers).length === 0 && basicOf(headers) === undefined) return loggedOut;
+    try {
+      return (await this.principalOf(headers, false)).session;
+    } catch (error) {
+      if (!(error instanceof CenterError && error.code === 'login-needed')) throw error;
+      const hasNoUsers = !isEnabled && this.administratorLink !== undefined;
+      return hasNoUsers ? { ...loggedOut, needsFirstAdministrator: true } : loggedOut;
+    }
   }
 
   /** Only a console session can begin another one, so no session renews itself. @throws CenterError `forbidden` */
@@ -197,13 +204,8 @@ export class Access {
     return sessionCookie(await this.sessions.begin(login), headers);
   }
 
-  /** Ends the session of a request. Returns the cookie that makes the browser forget it. */
-  async logOut(headers: IncomingHttpHeaders): Promise<string> {
-    await this.endSessions(headers);
-    return sessionCookie(undefined, headers);
-  }
-
-  private async endSessions(headers: IncomingHttpHeaders): Promise<void> {
+  /** Ends the sessions of a request in the store. */
+  async endSessions(headers: IncomingHttpHeaders): Promise<void> {
     for (const { id } of await this.sessionsOf(headers, true)) await this.sessions.end(id);
   }
 

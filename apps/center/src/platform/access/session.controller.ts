@@ -4,6 +4,7 @@ import { ApiTags } from '@nestjs/swagger';
 import { type FastifyReply, type FastifyRequest } from 'fastify';
 import { Access } from './access.js';
 import { Anonymous } from './decorators.js';
+import { sessionCookie } from './session-cookie.js';
 import { LoginDto } from './session.dto.js';
 
 /** The login of the console. */
@@ -37,6 +38,8 @@ export class SessionController {
     @Req() { headers }: FastifyRequest,
     @Res({ passthrough: true }) reply: FastifyReply,
   ): Promise<void> {
-    reply.header('set-cookie', await this.access.logOut(headers));
+    // The browser forgets its session even if the store cannot end it.
+    reply.header('set-cookie', sessionCookie(undefined, headers));
+    await this.access.endSessions(headers);
   }
 }

@@ -1,5 +1,7 @@
-import { isIP, type LookupFunction } from 'node:net';
-import { afterEach, beforeEach, expect, it } from 'vitest';
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import { type AddressInfo, isIP, type LookupFunction } from 'node:net';
+import { afterEach, beforeEach, expect, it, onTestFinished } from 'vitest';
 import { TunnelProxy } from '../../testing/tunnel-proxy.js';
 import { WebhookReceiver } from '../../testing/webhook-receiver.js';
 import { OutgoingRequests } from './outgoing-requests.js';
@@ -47,6 +49,30 @@ it('requests no tunnel to a blocked address, or for HTTP to an unchecked one', a
     await expect(send(origin)).rejects.toMatchObject({ code: 'blocked-address' });
   await expect(send('http://unknown.test')).rejects.toMatchObject({ code: 'ENOTFOUND' });
   expect(proxy.requests).toEqual([]);
+});
+
+it.each([[[]], [['test']]])('checks the address of each request, with the bypass %j', async (bypass) => {
+  // Without the check, the unspecified address would reach only the receiver.
+  const changing = ['127.0.0.1', '0.0.0.0'];
+  const outgoing = new OutgoingRequests({ url: proxy.url, bypass }, (_host, _options, callback) =>
+    callback(null, [{ address: changing.shift()!, family: 4 }]),
+  );
+  const request = { method: 'POST', body: '{}', signal: new AbortController().signal };
+  const post = () => outgoing.send(new URL(`http://hook.test:${port}/hook`), request);
+  expect((await post()).statusCode).toBe(204);
+  await expect(post()).rejects.toMatchObject({ code: 'blocked-address' });
+  expect(receiver.messages).toHaveLength(1);
+});
+
+it.each([[[]], [['test']]])('accepts an unrequested 100 Continue, with the bypass %j', async (bypass) => {
+  const server = createServer((_request, response) => {
+    response.writeContinue();
+    response.writeHead(204).end();
+  });
+  onTestFinished(() => void server.close());
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  port = String((server.address() as AddressInfo).port);
+  expect((await send('http://hook.test', { bypass })).statusCode).toBe(204);
 });
 
 it('leaves the name of an HTTPS host to the proxy, and sends nothing without TLS', async () => {

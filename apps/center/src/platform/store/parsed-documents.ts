@@ -1,4 +1,4 @@
-import { type ParsedDocument, setParseCache } from '@conclave/config-model';
+import { type ParseOutcome, setParseCache } from '@conclave/config-model';
 import { Injectable, type OnApplicationShutdown, type OnModuleInit } from '@nestjs/common';
 import { LRUCache } from 'lru-cache';
 
@@ -22,8 +22,8 @@ export class ParsedDocuments implements OnModuleInit, OnApplicationShutdown {
 }
 
 /** Paths count separately, because aliases and long parent keys make them much larger than the text. */
-function estimatedBytes({ values }: ParsedDocument, text: string): number {
-  let bytes = 6 * text.length;
-  for (const path of values.keys()) bytes += 100 + path.length;
+function estimatedBytes({ result, objections }: ParseOutcome, text: string): number {
+  let bytes = 6 * text.length + 200 * objections.length;
+  if ('values' in result) for (const path of result.values.keys()) bytes += 100 + path.length;
   return bytes;
 }

@@ -117,6 +117,7 @@ export class ApprovalService {
       .sort((a, b) => b.requested.at - a.requested.at);
     const requests = rows.map(async (stored): Promise<ApprovalRequest> => {
       const row = { ...(await this.gate.current(stored)), preflightResult: undefined };
+      if (row.state === 'rejected' && (await this.isDrafted(row))) return { ...row, isStillDrafted: true };
       if (!isOpen(row)) return row;
       const change = await this.changeOf(row);
       if (change === undefined) return { ...row, state: 'outdated' };
@@ -229,6 +230,10 @@ export class ApprovalService {
       release: String(number),
     }));
     return { diffs: await Promise.all(diffs), releases };
+  }
+
+  private async isDrafted(row: RequestRow): Promise<boolean> {
+    return row.kind !== 'rollback' && row.kind !== 'restore' && (await this.changeOf(row)) !== undefined;
   }
 
   private changeOf(row: RequestRow): Promise<readonly RequestedDocument[] | undefined> {

@@ -16,6 +16,7 @@ import { planRelease } from '../direct/planned-release.js';
 import { ann as anonymous, billing, limits, RolloutWorld } from '../../testing/rollout-world.js';
 import { openTestCenter, type TestCenter, userWith } from '../../testing/test-center.js';
 import { RolloutService } from '../rollout/rollout.service.js';
+import { StatusService } from '../status/status.service.js';
 import { ApprovalService } from './approval.service.js';
 import { ProtectionService } from './protection.service.js';
 
@@ -389,6 +390,17 @@ describe('a protected environment', () => {
     await expect(release(dee)).rejects.toThrow('role releaser');
   });
 
+  it('reports a rejected request until its draft changes', async () => {
+    const issues = async () => (await center.app.get(StatusService).read(ann, env)).envs[0]!.issues;
+    await edit(2);
+    await approvals.decide(bob, await requestOf(release()), 'rejected', 'too high');
+    expect(await issues()).toMatchObject([
+      { kind: 'rejected-request', request: { isStillDrafted: true, decided: { comment: 'too high' } } },
+    ]);
+    await edit(3);
+    expect(await issues()).toEqual([]);
+  });
+
   it('approves one trial on one instance', async () => {
     await edit(2);
     const trial = (instance: string) =>
@@ -426,7 +438,11 @@ describe('a protected environment', () => {
     await approvals.decide(bob, await requestOf(start()), 'approved');
     const rollout = await start();
     await expect(rollouts.promote(ann, rollout)).rejects.toThrow('only the user who approved');
+    const obstacles = () =>
+      Promise.all([ann, bob].map(async (user) => (await rollouts.get(user, rollout)).cannotPromote));
+    expect(await obstacles()).toEqual(['not-approver', undefined]);
     await world.conclave.advance('30s');
+    expect(await obstacles()).toEqual([undefined, undefined]);
     expect(await rollouts.promote(ann, rollout)).toMatchObject({ state: 'promoted' });
   });
 

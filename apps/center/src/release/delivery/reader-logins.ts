@@ -1,5 +1,5 @@
 import { Buffer } from 'node:buffer';
-import { createHmac, randomBytes } from 'node:crypto';
+import { hash, randomBytes } from 'node:crypto';
 import { type IncomingHttpHeaders } from 'node:http';
 import { CenterError } from '@conclave/center-api';
 import { Injectable } from '@nestjs/common';
@@ -16,7 +16,7 @@ import { SharedCalls } from './shared-calls.js';
  */
 @Injectable()
 export class ReaderLogins {
-  private readonly digestKey = randomBytes(32);
+  private readonly salt = randomBytes(32).toString('base64');
   private readonly logins = new LRUCache<string, FollowedLogin>(entriesUpTo(10_000));
   /** Credentials by address. Without the address, a throttled client could test its guesses against the cache. */
   private readonly admitted = new LRUCache<string, true>(entriesUpTo(50_000));
@@ -28,9 +28,11 @@ export class ReaderLogins {
   /** @throws CenterError `login-needed` (rejects), and so does `refresh`. */
   async follow(received: IncomingHttpHeaders): Promise<FollowedLogin> {
     const headers = credentialsOf(received);
-    const digest = createHmac('sha256', this.digestKey)
-      .update(JSON.stringify([headers.authorization, headers.cookie]))
-      .digest('base64');
+    const digest = hash(
+      'sha256',
+      JSON.stringify([this.salt, headers.authorization, headers.cookie]),
+      'base64',
+    );
     const client = `${digest} ${addressOf(headers)}`;
     const logIn = (): Promise<Principal> =>
       this.fullLogins.join(client, async () => {

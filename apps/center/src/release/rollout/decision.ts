@@ -123,8 +123,9 @@ const stallRules = orderedRules<Staffing, Decision>({
 const bakeRules = orderedRules<Situation & { readonly stalledMs: number }, Decision>({
   'a bake continues until its time is over': (facts) => {
     const { bakedMs } = facts.memory;
-    // Each checkpoint is a write of the whole cohort.
-    const isCheckpoint = bakedMs - facts.progress.bakedMs >= Math.max(2_000, facts.plan.bakeMs / 20);
+    // Each checkpoint is a write of the whole cohort. The first ones are closer, because users see only the stored time.
+    const intervalMs = Math.max(2_000, Math.min(bakedMs / 4, facts.plan.bakeMs / 20));
+    const isCheckpoint = bakedMs - facts.progress.bakedMs >= intervalMs;
     return bakedMs < facts.plan.bakeMs && proceed(facts, isCheckpoint ? { bakedMs } : {});
   },
   'a gray release that has baked stays baked': (facts) =>

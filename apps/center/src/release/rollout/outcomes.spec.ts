@@ -276,7 +276,7 @@ describe('what nothing has tested', () => {
       app: 'shop',
       env,
       report: true,
-      [internal]: { variables: { only: ['DB_PORT'] } },
+      [internal]: { command: { variables: { only: ['DB_PORT'] } } },
     };
     world.conclave.client({ config }).config.document$('billing').subscribe();
     await world.conclave.advance('2s');

@@ -68,6 +68,19 @@ describe('a release of a restart-only key', () => {
       restartNeeded: { instances: 1, paths: ['version'] },
     });
   });
+
+  it('shows in preflight whether all instances of a group restart automatically', async () => {
+    await startInstance('supervised', { ...keeping, restartsApplication: true });
+    await world.edit({ version: 2 }, [billing]);
+    const canRestart = async () => {
+      const request = { env, documents: [billing], preflight: { block: true }, dryRun: true };
+      const { preflight } = await world.whileTimePasses(world.any.center.releases.release(ann, request));
+      return preflight?.groups.map((group) => group.canRestart);
+    };
+    expect(await canRestart()).toEqual([true]);
+    await startInstance('kept', keeping);
+    expect(await canRestart()).toEqual([undefined]);
+  });
 });
 
 describe('a rollout of a restart-only key', () => {

@@ -1,4 +1,4 @@
-import { overridesOf, type PromoteRollout } from '@conclave/center-api';
+import { hasRemainingBake, overridesOf, type PromoteRollout } from '@conclave/center-api';
 import { type Comparison, op, type Operation } from '@conclave/client';
 import { formatRef, type Actor } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
@@ -81,6 +81,9 @@ export class RolloutEndings {
     const [oldestFrozen] = await this.frozen.ids(env);
     const reports = await this.instances.readers(env, row.documents);
     const jobs = untestedJobs(row.progress.cohort, new Readers(row).of(reports));
+    const isAutomatic = by === centerActor;
+    // The driver promotes without storing the end of the last bake.
+    const progress = isAutomatic ? { ...row.progress, bakedMs: plan.bakeMs } : row.progress;
     const also: ReleaseRequest['also'] = (numbers) => {
       const released = row.documents.map((each) => ({
         ...each,
@@ -92,8 +95,8 @@ export class RolloutEndings {
         conditions: [...fence, isUnchanged(stored)],
         operations: [
           ...this.closing(
-            { ...row, documents: released },
-            { state: 'promoted', ...(jobs.length > 0 && { jobs }) },
+            { ...row, documents: released, progress },
+            { state: 'promoted', ...(!isAutomatic && { by: by.name }), ...(jobs.length > 0 && { jobs }) },
             oldestFrozen,
           ),
           op.delete(frozenPrefix(row), { prefix: true }),
@@ -102,10 +105,7 @@ export class RolloutEndings {
       };
     };
     try {
-      // The driver promotes without storing the end of the last bake.
-      const isBaked = by === centerActor || row.progress.bakedMs >= plan.bakeMs;
-      const skipsSteps = row.progress.step < plan.steps.length - 1 || !isBaked;
-      const exceedsPlan = skipsSteps || overridesOf(overrides) !== undefined;
+      const exceedsPlan = hasRemainingBake({ plan, ...progress }) || overridesOf(overrides) !== undefined;
       const promotion = { approval: row.approval, exceedsPlan, bakedWith };
       const checks = combined(row.overrides ?? {}, overrides);
       const proposal = { kind: 'promotion', caller, env, documents, plan, promotion, ...checks } as const;
@@ -124,7 +124,7 @@ export class RolloutEndings {
    */
   private closing(
     row: RolloutRow,
-    end: Pick<NonNullable<RolloutRow['end']>, 'state' | 'reason' | 'jobs'>,
+    end: Pick<NonNullable<RolloutRow['end']>, 'state' | 'by' | 'reason' | 'jobs'>,
     oldestFrozen: string | undefined,
   ): readonly Operation[] {
     const { env, progress, startedAt } = row;

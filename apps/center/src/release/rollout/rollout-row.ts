@@ -116,6 +116,8 @@ export interface RolloutRow {
     readonly state: 'promoted' | 'aborted';
     readonly at: number;
     readonly selected: number;
+    /** The user who promoted it. */
+    readonly by?: string | undefined;
     readonly reason?: StoredReason;
     readonly jobs?: readonly RolloutJob[];
   };

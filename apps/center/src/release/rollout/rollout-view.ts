@@ -54,10 +54,12 @@ export function rolloutView(
       .filter(({ app, namespace }) => principal.may('viewer', { env, app, namespace })),
     state: stateOfRollout(row),
     ...(end === undefined ? {} : { endedAt: end.at }),
+    ...(end?.by !== undefined && { promotedBy: end.by }),
     ...(reason === undefined ? {} : { reason: visibleReason(principal, env, publics, reason) }),
     ...(progress.hold === undefined ? {} : { hold: progress.hold }),
     step: progress.step,
-    bakedMs: end?.state === 'promoted' ? plan.bakeMs : progress.bakedMs,
+    // A confirmation begins when the bake time is over, which the stored time does not show yet.
+    bakedMs: end?.state === 'promoted' && progress.isConfirming ? plan.bakeMs : progress.bakedMs,
     ...(end === undefined && progress.pause === undefined && progress.isConfirming
       ? { isConfirming: true }
       : {}),

@@ -1,8 +1,9 @@
-import { type Rollout } from '@conclave/center-api';
+import { hasRemainingBake, type Rollout } from '@conclave/center-api';
 import { Injectable } from '@nestjs/common';
 import { problemOf } from '../../editing/draft/shown-namespace.js';
 import { Instances } from '../../fleet/instance/instances.js';
 import { Changes } from '../../pipeline/changes/changes.js';
+import { ApprovalGate } from '../../pipeline/protection/approval-gate.js';
 import { Principal } from '../../platform/access/principal.js';
 import { includesRef } from '../../platform/namespace/dependents.js';
 import {
@@ -30,6 +31,7 @@ export class RolloutViews {
     private readonly changes: Changes,
     private readonly kept: KeptChanges,
     private readonly publics: PublicNamespaces,
+    private readonly gate: ApprovalGate,
   ) {}
 
   /** For lists, which leave out the values. */
@@ -55,8 +57,11 @@ export class RolloutViews {
       const stored = await readNamespace(this.client, document.id, { includesDeleted: true });
       return { ...shown, ...(await this.changes.ofDocument(currentVersion(stored), document)) };
     });
+    const isReserved =
+      hasRemainingBake(summary) && !(await this.gate.mayExceedPlan(principal, row.env, row.approval));
     return {
       ...summary,
+      ...(isReserved && { cannotPromote: 'not-approver' }),
       documents: await Promise.all(documents),
       effective: await this.changes.ofProposal(principal, row.env, content),
     };

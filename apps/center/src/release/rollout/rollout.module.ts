@@ -3,6 +3,7 @@ import { DeclaredModule } from '../../fleet/declared/declared.module.js';
 import { InstanceModule } from '../../fleet/instance/instance.module.js';
 import { ChangesModule } from '../../pipeline/changes/changes.module.js';
 import { KeysModule } from '../../pipeline/keys/keys.module.js';
+import { ProtectionModule } from '../../pipeline/protection/protection.module.js';
 import { StoreModule } from '../../platform/store/store.module.js';
 import { PipelineModule } from '../direct/pipeline.module.js';
 import { EvidenceModule } from '../evidence/evidence.module.js';
@@ -27,6 +28,7 @@ import { RolloutService } from './rollout.service.js';
     InstanceModule,
     KeysModule,
     PipelineModule,
+    ProtectionModule,
     StoreModule,
   ],
   controllers: [RolloutController],

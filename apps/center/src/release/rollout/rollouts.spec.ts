@@ -1,4 +1,10 @@
-import { instancesOfStep, type Rollout } from '@conclave/center-api';
+import {
+  hasRemainingBake,
+  instancesOfStep,
+  releaseCounts,
+  type Rollout,
+  runningVersion,
+} from '@conclave/center-api';
 import { op } from '@conclave/client';
 import { decodeInstance, encodeInstance, grayKey, instanceKey } from '@conclave/config-model';
 import { afterEach, describe, expect, it, vi } from 'vitest';
@@ -39,6 +45,43 @@ describe('a staged rollout', () => {
       rollout = await after('50ms', rollout);
     }
     expect([...sizes]).toEqual(['1: 1', '100%: 3']);
+  });
+
+  it('counts its canaries apart from the release, and shows them without a release number', async () => {
+    world = await RolloutWorld.open(3);
+    await after('3s', await world.rollOut(staged));
+    const { instances } = world.any.center;
+    expect(releaseCounts(await instances.progress(ann, billing))).toMatchObject({ applied: 2, selected: 1 });
+    const running = (await instances.list(ann, 'prod')).map(({ namespaces }) =>
+      runningVersion(namespaces[0]!),
+    );
+    expect(running).toEqual(['draft', '1', '1']);
+  });
+
+  it('keeps the real bake of an early promotion, and who ended it', async () => {
+    world = await RolloutWorld.open(2);
+    const rollout = await world.rollOut({ steps: ['1'], bakeMs: 300_000 });
+    await world.conclave.advance('9s');
+    const promoted = await world.whileTimePasses(world.any.rollouts.promote(ann, rollout));
+    expect(promoted).toMatchObject({ state: 'promoted', promotedBy: 'Ann' });
+    expect(promoted.bakedMs).toBeGreaterThan(4_000);
+    expect(promoted.bakedMs).toBeLessThanOrEqual(promoted.endedAt! - promoted.startedAt);
+  });
+
+  it('shows the whole bake of an automatic promotion, also in a row of 0.6.0', async () => {
+    world = await RolloutWorld.open(2);
+    const promoted = await after('30s', await world.rollOut({ steps: ['1'], bakeMs: 20_000 }));
+    expect([promoted.state, promoted.promotedBy, hasRemainingBake(promoted)]).toEqual([
+      'promoted',
+      undefined,
+      false,
+    ]);
+    const row = decodeRollout((await world.store.kv.get(endedKey(promoted)))!.text)!;
+    await world.store.kv.put(
+      endedKey(row),
+      encodeRollout({ ...row, progress: { ...row.progress, bakedMs: 18_000 } }),
+    );
+    expect(hasRemainingBake(await after('1s', promoted))).toBe(false);
   });
 
   it('follows its preview, and writes history only when it is promoted', async () => {

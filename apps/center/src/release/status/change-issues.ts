@@ -11,7 +11,7 @@ import { includesRef } from '../../platform/namespace/dependents.js';
 const hourMs = 3_600_000;
 const dayMs = 24 * hourMs;
 
-/** Releases that bypassed approval, emergency restores that await a review, and open requests. */
+/** Releases that bypassed approval, emergency restores that await a review, open requests, and rejected drafts. */
 export function approvalIssues({
   requests,
   unapproved,
@@ -35,6 +35,14 @@ export function approvalIssues({
       .filter(({ state }) => state === 'pending' || state === 'approved')
       .map((request): StatusIssue => ({
         kind: 'request',
+        ...firstApp(request.documents),
+        severity,
+        request,
+      })),
+    ...requests
+      .filter(({ isStillDrafted }) => isStillDrafted === true)
+      .map((request): StatusIssue => ({
+        kind: 'rejected-request',
         ...firstApp(request.documents),
         severity,
         request,

@@ -7,6 +7,7 @@ import { VerdictRows } from '../../fleet/verdict/verdict-rows.js';
 import { ReleaseDigests } from '../../pipeline/changes/release-digests.js';
 import { type PastRelease } from '../../pipeline/changes/release-chain.js';
 import { authorOf, type ReleaseHead } from '../../pipeline/changes/release-digests.js';
+import { isReturn, UndoneReleases } from '../../pipeline/changes/undone-releases.js';
 import { DeclaredSecrets } from '../../fleet/declared/declared-secrets.js';
 import { visibleLeaves } from '../../pipeline/changes/changes.js';
 import { Masking } from '../../pipeline/changes/masking.js';
@@ -144,11 +145,15 @@ function summaryOf(
   { chains }: ConfigHistory,
   { id, head }: PastRelease,
 ): TimelineRelease['releases'][number] {
+  const chain = chains.get(formatRef(id));
+  const isCurrent = chain?.current.number === head.number;
+  const isUndo = isCurrent && isReturn(head) && UndoneReleases.of(chain).undoOf(head.basedOn) !== undefined;
   return {
     app: id.app,
     namespace: id.namespace,
     release: head.number.toString(),
-    isCurrent: chains.get(formatRef(id))?.current.number === head.number,
+    isCurrent,
+    ...(isUndo && { isUndo }),
     ...(head.restores !== undefined && { restores: head.restores.toString() }),
   };
 }

@@ -16,14 +16,16 @@ import { type IdRange, idRangeOf, pageDefault, rowId, rowsIn, timeRangeOf } from
 import { actionRows, requestRow } from './simple-rows.js';
 import { TimelineRollouts } from './timeline-rollouts.js';
 
-const workerActions: readonly AuditAction[] = [
+const listedActions: readonly AuditAction[] = [
+  'trial-started',
+  'trial-ended',
   'lock-force-released',
   'leader-stepped-down',
   'job-run-requested',
   'job-removed',
 ];
 
-/** What has happened to an app: its effective changes, rollouts, requests, builds, health and workers. */
+/** What has happened to an app: its effective changes, rollouts, trials, requests, builds, health and workers. */
 @Injectable()
 export class TimelineService {
   constructor(
@@ -84,7 +86,7 @@ export class TimelineService {
   ): Promise<readonly TimelineRow[]> {
     const { limit: wanted, ...times } = timeRangeOf(range, limit);
     return actionRows(
-      await this.activity.find(principal, env, { ...times, app, actions: workerActions }, wanted),
+      await this.activity.find(principal, env, { ...times, app, actions: listedActions }, wanted),
     );
   }
 

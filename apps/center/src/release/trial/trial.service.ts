@@ -6,7 +6,15 @@ import {
   type TriedDraft,
   judgeInstance,
 } from '@conclave/center-api';
-import { decodeTrial, formatRef, parseRef, refText, trialKey, type TrialRow } from '@conclave/config-model';
+import {
+  decodeTrial,
+  draftKey,
+  formatRef,
+  parseRef,
+  refText,
+  trialKey,
+  type TrialRow,
+} from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { Instances } from '../../fleet/instance/instances.js';
 import { viewFilter } from '../../fleet/instance/report-messages.js';
@@ -162,9 +170,18 @@ export class TrialService {
     const canView = viewFilter(principal, env, await this.publics.read());
     const taken = await this.instances.taken({ env, app, instance }, canView);
     const visible = [...drafts].filter(([name]) => principal.may('viewer', { env, ...parseRef(name) }));
+    const saved = await this.rows.view('drafts');
     const documents = visible.map(([name, draft]): TriedDraft => {
-      const ref = { ...parseRef(name), draft: draft.toString() };
-      return { ...ref, ...stateOf(id, taken?.get(name)) };
+      const ref = parseRef(name);
+      // A view from before the draft was saved cannot show a later change.
+      const isOutdated =
+        saved.revision >= draft && saved.entries.get(draftKey({ env, ...ref }))?.modRevision !== draft;
+      return {
+        ...ref,
+        draft: draft.toString(),
+        ...(isOutdated && { isOutdated }),
+        ...stateOf(id, taken?.get(name)),
+      };
     });
     return { id, env, app, instance, documents, by, startedAt, until };
   }
@@ -173,14 +190,20 @@ export class TrialService {
 function stateOf(
   trial: string,
   taken: TakenRelease | undefined,
-): Pick<TriedDraft, 'state' | 'error' | 'awaitsRestart'> {
+): Pick<TriedDraft, 'state' | 'checks' | 'error' | 'awaitsRestart'> {
   // The last report may be from before the trial.
   if (taken?.trial !== trial || taken.state === 'missing') return { state: 'pending' };
   const { outcome, error = outcome?.reason, awaitsRestart } = taken;
   const judged = judgeInstance(taken).state;
   if (judged === 'pending') return { state: judged };
   const state = judged === 'failed' ? 'rejected' : taken.state;
-  return { state, ...(error === undefined ? {} : { error }), ...(awaitsRestart && { awaitsRestart }) };
+  const checks = judged === 'working' ? outcome?.checks : undefined;
+  return {
+    state,
+    ...(checks && { checks }),
+    ...(error === undefined ? {} : { error }),
+    ...(awaitsRestart && { awaitsRestart }),
+  };
 }
 
 function invalid(what: string): CenterError {

@@ -1,9 +1,10 @@
-import { CenterError, type NamespaceName } from '@conclave/center-api';
+import { CenterError, type NamespaceName, runningVersion } from '@conclave/center-api';
 import { configClass, type ConclaveClient, type ConfigRef } from '@conclave/client';
 import { type FakeConclave, fakeConclave } from '@conclave/client/testing';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { interceptWrites } from '../../testing/intercepted-writes.js';
 import { openTestCenter, person, type TestCenter } from '../../testing/test-center.js';
+import { TimelineService } from '../timeline/timeline.service.js';
 
 const ann = person('Ann');
 const li = person('Li');
@@ -94,11 +95,36 @@ describe('a trial', () => {
     await expect(center.trials.takeBack(li, 'prod', trial.id)).rejects.toThrow(/already ended/);
   });
 
+  it('names what has succeeded, for the tried revision only', async () => {
+    clients[1]!.config.onChange(refs[0]!, () => undefined);
+    await drafted(5);
+    await center.trials.start(ann, { ...pod, documents: [billing] });
+    await conclave.advance('2s');
+    const tried = async () => (await trials())[0]?.documents[0];
+    expect(await tried()).toMatchObject({ state: 'applied', checks: { handler: 1 } });
+    expect(await tried()).not.toHaveProperty('isOutdated');
+    await drafted(50);
+    await conclave.advance('1s');
+    expect(await tried()).toMatchObject({ state: 'applied', isOutdated: true });
+  });
+
+  it("is in its app's timeline", async () => {
+    await drafted(5);
+    const trial = await center.trials.start(ann, { ...pod, documents: [billing] });
+    await conclave.advance('1s');
+    await center.trials.takeBack(li, 'prod', trial.id);
+    const { rows } = await center.app.get(TimelineService).read(ann, pod);
+    const actions = rows.flatMap((row) => (row.kind === 'action' ? row.entry.action : []));
+    expect(actions).toEqual(['trial-ended', 'trial-started']);
+  });
+
   it('shows why the instance refuses it', async () => {
     await drafted(50);
     await center.trials.start(ann, { ...pod, documents: [billing] });
     await conclave.advance('1s');
     expect(running()).toEqual([3, 3]);
+    const [rejecting] = await center.instances.list(ann, 'prod');
+    expect(runningVersion(rejecting!.namespaces.find(({ state }) => state === 'rejected')!)).toBe('1');
     const [trial] = await trials();
     expect(trial?.documents).toMatchObject([
       { state: 'rejected', error: expect.stringMatching(/greater than 10/) as string },

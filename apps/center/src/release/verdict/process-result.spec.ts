@@ -34,6 +34,7 @@ const stopping = { stopping: true } as const;
 const starting = { starting: true } as const;
 const preload = { capabilities: [preloadCapability] };
 const rejected = running(2n, { state: 'rejected', error: 'no URL' });
+const late = previous({ restart: 'in-progress', health: { state: 'unknown', reason: 'late' } });
 const failedHandler = { state: 'failed', cause: 'handler', reason: 'TypeError' } as const;
 const inProgress = { state: 'in-progress', cause: 'handler' } as const;
 const restartNeeded = { state: 'not-exercised', cause: 'restart-needed' } as const;
@@ -57,6 +58,8 @@ const rows: readonly Row[] = [
   ['has started since the release', processAfter('reported', working()), { isNew: true }],
   ['has not received the release', original(), { state: 'pending', cause: 'not-received' }],
   ['is starting', original(withOutcome({ state: 'not-exercised', cause: 'start' })), { state: 'pending' }],
+  ['restarts late', original(late), { state: 'pending', cause: 'restart', reason: 'late' }],
+  ['crashes in a late restart', original(late, expired), { ...crashed, reason: undefined }],
   ['rejects the release', original(report(rejected)), { state: 'failed', reason: 'no URL', sources: [main] }],
   [
     'has a failed handler',

@@ -108,7 +108,14 @@ export function processResult(
     ...judged,
   };
   if (isRunning(process.state)) return { ...result, presence: 'running' };
-  return { ...result, ageMs: at.observedMs - process.since, ...endRules({ ...at, name, process, result }) };
+  // A process that has ended no longer waits for anything.
+  const reason = result.state === 'failed' ? result.reason : undefined;
+  return {
+    ...result,
+    reason,
+    ageMs: at.observedMs - process.since,
+    ...endRules({ ...at, name, process, result }),
+  };
 }
 
 /** True for a running process whose report cannot show what it does with the namespace. */
@@ -149,7 +156,13 @@ function judgedOf(report: Report, name: string, inForce: InForceByName): Judged 
   const { error, errorOf = name, outcome } = taken;
   const isUnused = cause === 'unused' || (cause === 'restart-needed' && outcome?.hasLiveChanges !== true);
   if (state !== 'failed')
-    return { state: cause === 'start' ? 'pending' : state, cause, checks: outcome?.checks, isUnused };
+    return {
+      state: cause === 'start' ? 'pending' : state,
+      cause,
+      reason: outcome?.reason,
+      checks: outcome?.checks,
+      isUnused,
+    };
   return {
     state,
     cause,

@@ -1,4 +1,4 @@
-import { parseDuration, unitMs } from '../../duration.js';
+import { formatElapsed, parseDuration, unitMs } from '@conclave/config-model';
 import { UsageError } from '../../exit-codes.js';
 import { type Terminal, type WallClock } from '../../terminal.js';
 
@@ -41,8 +41,8 @@ export function utcTime(at: number): string {
 
 function parseTime(flag: string, text: string, clock: WallClock): number {
   const trimmed = text.trim();
-  // `+5m` suggests the future, so it must not select the past.
-  const ageMs = trimmed.startsWith('+') ? undefined : parseDuration(trimmed.replace(/ago$/, ''));
+  // An age has a unit and no sign. `+5m` suggests the future, so it must not select the past.
+  const ageMs = /^[+-]|^0$/.test(trimmed) ? undefined : parseDuration(trimmed.replace(/ago$/, ''));
   const at = ageMs === undefined ? absoluteTime(trimmed, clock) : clock.now() - Math.round(ageMs);
   if (typeof at === 'string') throw new UsageError(`${flag} ${text}: ${at}`);
   if (at <= 0) throw new UsageError(`${flag} ${text}: expected a time after the start of 1970`);
@@ -83,18 +83,15 @@ function latestReading(timeOfDayMs: number, clock: WallClock): number {
   return hasPassed ? today : today - unitMs.d;
 }
 
-/** Around a change of daylight saving time, a clock shows a reading twice or never. */
+/**
+ * Around a change of daylight saving time, a clock shows a reading twice or never. `Temporal` cannot replace this,
+ * because it treats a zone without a name, such as `TZ=CST-8`, as UTC.
+ */
 function instantsOf(reading: number, clock: WallClock): readonly number[] {
   const offsets = new Set([reading - unitMs.d, reading + unitMs.d].map((at) => clock.offsetMsAt(at)));
   return [...offsets].map((offset) => reading - offset).filter((at) => at + clock.offsetMsAt(at) === reading);
 }
 
 function ageText(ageMs: number): string {
-  let rest = Math.abs(ageMs);
-  const parts = Object.entries(unitMs).flatMap(([unit, ms]) => {
-    const amount = Math.floor(rest / ms);
-    rest %= ms;
-    return amount === 0 ? [] : [`${amount}${unit}`];
-  });
-  return `${parts.slice(0, 2).join(' ') || '0s'} ${ageMs < 0 ? 'from now' : 'ago'}`;
+  return `${formatElapsed(Math.abs(ageMs))} ${ageMs < 0 ? 'from now' : 'ago'}`;
 }

@@ -1,6 +1,12 @@
 import { type NamespaceName } from '@conclave/center-api';
-import { type ConfigValue, isJsonContainer, parseRef, typedValue } from '@conclave/config-model';
-import { parseDuration, unitMs } from '../../duration.js';
+import {
+  type ConfigValue,
+  isJsonContainer,
+  parseDuration,
+  parseRef,
+  typedValue,
+  unitMs,
+} from '@conclave/config-model';
 import { UsageError } from '../../exit-codes.js';
 
 /** Parses the output of `refText`. @throws ConfigModelError when the text is not app/namespace. */
@@ -44,7 +50,8 @@ const longestHours = 999_999;
 /** Parses a duration into whole milliseconds. A bare number means seconds. @throws UsageError. */
 export function timeOf(text: string, flag = '--timeout'): number {
   const ms = parseDuration(text, 's');
-  if (ms === undefined) throw new UsageError(`${flag} ${text}: expected a duration, such as 60s, 2m or 1h`);
+  if (ms === undefined || ms < 0)
+    throw new UsageError(`${flag} ${text}: expected a duration, such as 60s, 2m or 1h`);
   if (ms > longestHours * unitMs.h)
     throw new UsageError(`${flag} ${text}: expected a duration of at most ${longestHours}h`);
   return Math.round(ms);

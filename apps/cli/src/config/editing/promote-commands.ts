@@ -128,7 +128,7 @@ function differenceLines(
     return lines.map((line, at) => (at === 0 ? line + marks.join('') : line));
   };
   const valueLines = values.flatMap((value) =>
-    marked(value.isSecret ? [`  ~ ${pathName(value.path)}  secret`] : changeLines([value], Infinity), value),
+    marked(value.isSecret ? [secretLine(value)] : changeLines([value], Infinity), value),
   );
   if (bases === null) return valueLines;
   const setting = {
@@ -137,6 +137,11 @@ function differenceLines(
     after: bases.after.join(', '),
   } as const;
   return [...valueLines, ...marked(changedSettingLines([setting]), bases)];
+}
+
+function secretLine({ path, onlyIn }: ComparedValue): string {
+  const sign = onlyIn === undefined ? '~' : { source: '+', target: '-' }[onlyIn];
+  return `  ${sign} ${pathName(path)}  secret`;
 }
 
 function skippedLine({ path, isSecret }: ComparedValue, target: string): string {

@@ -1,4 +1,5 @@
 import {
+  type ApprovalStep,
   type InstancesIssue,
   type Queue,
   type ReleaseIssue,
@@ -6,6 +7,7 @@ import {
   type StoreIssue,
 } from '@conclave/center-api';
 import { objectName, refText } from '@conclave/config-model';
+import { visible } from '../../table.js';
 import { type WallClock } from '../../terminal.js';
 import { counted, namesText } from '../base/changes.js';
 import { clusterProblemText } from './cluster-problem-text.js';
@@ -52,6 +54,10 @@ function issueText(issue: StatusIssue, clock: WallClock): string {
       const names = documents.map(refText).join(', ');
       return `request ${id} by ${requested.by.name} ${state === 'pending' ? 'awaits approval' : 'is approved but not applied'}: ${change} of ${names}`;
     }
+    case 'rejected-request': {
+      const { id, documents, decided } = issue.request;
+      return `request ${id} for ${documents.map(refText).join(', ')} was ${rejectionText(decided)}; change or discard the draft`;
+    }
     case 'unapproved':
       return `${refText(issue.release)} release ${issue.release.release} bypassed approval`;
     case 'emergency':
@@ -71,6 +77,10 @@ function issueText(issue: StatusIssue, clock: WallClock): string {
     default:
       return `${kind}: ${unknownKind}`;
   }
+}
+
+export function rejectionText(decided: ApprovalStep | undefined): string {
+  return visible(`rejected by ${decided?.by.name}${decided?.comment ? `: ${decided.comment}` : ''}`);
 }
 
 export function storeIssueText(issue: StoreIssue): string {

@@ -10,6 +10,7 @@ import { refText } from '@conclave/config-model';
 import { visible } from '../../table.js';
 import { type InteractiveTerminal, type WallClock } from '../../terminal.js';
 import { changeLines, counted, namesText, pathName } from '../base/changes.js';
+import { rejectionText } from './issue-lines.js';
 import { stateLine } from '../releasing/rollout-lines.js';
 import { exactTime } from '../base/times.js';
 import { verdictWords } from '../releasing/verdict-lines.js';
@@ -105,9 +106,13 @@ function rolloutText({ documents, rollout, startedAt, endedAt }: TimelineRollout
   };
 }
 
-function requestText({ id, state, kind, documents, requested }: ApprovalRequest): RowText {
+function requestText({ id, state, kind, documents, requested, decided }: ApprovalRequest): RowText {
   const names = documents.map(refText).join(', ');
-  return { label: 'request', summary: `${id} by ${requested.by.name}, ${state}: ${kind} of ${names}` };
+  return {
+    label: 'request',
+    summary: `${id} by ${requested.by.name}, ${state}: ${kind} of ${names}`,
+    details: state === 'rejected' ? [rejectionText(decided)] : [],
+  };
 }
 
 function actionText({
@@ -116,12 +121,22 @@ function actionText({
   namespace,
   namespaces,
   subject,
+  instance,
   reason,
   by,
   comment,
 }: ActivityEntry): RowText {
   const place = namespaces?.map(refText).join(', ') ?? [app, namespace].filter(Boolean).join('/');
-  const words = [action, place, subject, reason && `(${reason})`, `by ${by.name}`].filter(Boolean).join(' ');
+  const words = [
+    action,
+    place,
+    subject,
+    instance && `on ${instance}`,
+    reason && `(${reason})`,
+    `by ${by.name}`,
+  ]
+    .filter(Boolean)
+    .join(' ');
   return { label: 'action', summary: visible(`${words}${comment && `: ${comment}`}`) };
 }
 

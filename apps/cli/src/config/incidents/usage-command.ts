@@ -1,5 +1,5 @@
 import { CenterError, type StoreUsage } from '@conclave/center-api';
-import { formatBytes } from '../../operator/byte-output.js';
+import { formatBytes } from '@conclave/config-model';
 import { tableLines } from '../../table.js';
 import { counted } from '../base/changes.js';
 import { requireEnv } from '../base/known-names.js';

@@ -10,7 +10,7 @@ import {
   parseRef,
   parseReleased,
   refText,
-  valueAt,
+  readValue,
 } from '@conclave/config-model';
 import { Option } from 'commander';
 import { UsageError } from '../../exit-codes.js';
@@ -158,8 +158,8 @@ function reportOrigins(
 }
 
 export function valueIn({ format, content }: DocumentText, path: string): ConfigValue | undefined {
-  const { values, tree } = parseReleased(format, content).document;
-  return values.get(path) ?? valueAt(tree, path);
+  const { document } = parseReleased(format, content);
+  return document.values.get(path) ?? readValue(document, path);
 }
 
 function hintFor({ draft }: NamespaceState, isDraft: boolean): string {

@@ -17,6 +17,12 @@ describe('the state of an instance', () => {
     );
   });
 
+  it('names what a late start waits for', () => {
+    const health = { state: 'unknown', reason: 'the start is late' };
+    const instance = { state: 'pending', health, namespaces: [{ state: 'pending' }] } as unknown as Instance;
+    expect(stateText(instance, undefined as never)).toBe('starting (the start is late), pending');
+  });
+
   it('names the remedy for an unsupported one', () => {
     const instance = {
       state: 'unsupported',

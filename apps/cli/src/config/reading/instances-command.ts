@@ -1,5 +1,12 @@
-import { CenterError, type Instance, type InstanceNamespace, instanceProblems } from '@conclave/center-api';
-import { refText, rolloutOfRule } from '@conclave/config-model';
+import {
+  CenterError,
+  type Instance,
+  type InstanceNamespace,
+  instanceProblems,
+  reportedVersion,
+  runningVersion,
+} from '@conclave/center-api';
+import { lateStartOf, refText, rolloutOfRule } from '@conclave/config-model';
 import { tableLines } from '../../table.js';
 import { type WallClock } from '../../terminal.js';
 import { counted, namesText } from '../base/changes.js';
@@ -43,12 +50,15 @@ export function stateText(instance: Instance, clock: WallClock): string {
   const reason = health?.reason === undefined ? '' : ` (${health.reason})`;
   if (missingSince !== undefined) return `missing since ${exactTime(missingSince, clock)}${reason}`;
   const error = instance.namespaces.find((each) => each.state === 'rejected')?.error;
+  const isLate = lateStartOf(health) !== undefined;
+  const phase = instance.phase ?? (isLate ? 'starting' : undefined);
   const notes: Readonly<Record<string, string>> = {
+    starting: isLate ? reason : '',
     unsupported: ` (SDK ${instance.sdk}; upgrade @conclave/client)`,
     unhealthy: reason,
     rejected: error ? ` (${error})` : '',
   };
-  return [...new Set([...(instance.phase ? [instance.phase] : []), state, ...instanceProblems(instance)])]
+  return [...new Set([...(phase ? [phase] : []), state, ...instanceProblems(instance)])]
     .map((each) => each.replaceAll('-', ' ') + (notes[each] ?? ''))
     .join(', ');
 }
@@ -94,28 +104,18 @@ async function warnOfRejectedLogins(
   }
 }
 
-function runningText({
-  app,
-  namespace,
-  release,
-  state,
-  keptRelease,
-  trial,
-  awaitsRestart,
-  changedSinceStartup,
-  outcome,
-  overridden = [],
-  extends: bases = [],
-  causes = [],
-}: InstanceNamespace): string {
+function runningText(running: InstanceNamespace): string {
+  const { app, namespace, state, trial, awaitsRestart, changedSinceStartup, outcome } = running;
+  const { overridden = [], extends: bases = [], causes = [] } = running;
+  const [reported, kept] = [reportedVersion(running), runningVersion(running)];
   const involvesBase = causes.some((each) => each.app !== app || each.namespace !== namespace);
   const releases = causes.map((each) => `${refText(each)} ${each.release}`).join(' and ');
   const cause = state === 'rejected' && involvesBase ? ` because of ${releases}` : '';
   const notes = [
-    ...(state === 'applied' ? [] : [state + cause]),
+    ...(state === 'applied' ? [] : [state === 'missing' ? 'no release received' : state + cause]),
     ...(outcome === undefined || outcome.state === 'working' ? [] : [outcome.state.replace('-', ' ')]),
     ...(outcome === undefined && state === 'applied' ? ['unconfirmed'] : []),
-    ...(keptRelease === undefined || keptRelease === release ? [] : [`runs ${keptRelease}`]),
+    ...(kept === undefined || kept === reported ? [] : [`runs ${kept}`]),
     ...(awaitsRestart === undefined ? [] : [`restart needed for ${awaitsRestart.join(', ')}`]),
     ...(changedSinceStartup === undefined
       ? []
@@ -127,7 +127,8 @@ function runningText({
       base.trial === undefined ? [] : `${refText(base)}: ${selectionText(base.trial)}`,
     ),
   ];
-  return `${namespace} ${release}${notes.length === 0 ? '' : ` (${notes.join('; ')})`}`;
+  const name = reported === '0' ? namespace : `${namespace} ${reported}`;
+  return `${name}${notes.length === 0 ? '' : ` (${notes.join('; ')})`}`;
 }
 
 /** A rollout selects its canaries with a rule that is named like a trial. */

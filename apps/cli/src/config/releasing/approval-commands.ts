@@ -12,7 +12,7 @@ import {
   requestPreflightGroupsMax,
   type RestoreOutcome,
 } from '@conclave/center-api';
-import { type Actor, refText } from '@conclave/config-model';
+import { type Actor, formatDuration, refText } from '@conclave/config-model';
 import { type Command } from 'commander';
 import { exitCodes } from '../../exit-codes.js';
 import { tableLines } from '../../table.js';
@@ -346,11 +346,11 @@ function termLines({
     ...(restore?.secrets ?? []).map((secret) => `restores the secret ${secretText(secret)}`),
     target && `runs on ${target.app}/${target.instance}`,
     plan &&
-      `steps ${plan.steps.join(',')}; bake ${plan.bakeMs / 1_000}s; step deadline ${plan.deadlineMs / 1_000}s${labels.join('')}${plan.manual ? '; manual promotion' : ''}`,
+      `steps ${plan.steps.join(',')}; bake ${formatDuration(plan.bakeMs)}; step deadline ${formatDuration(plan.deadlineMs)}${labels.join('')}${plan.manual ? '; manual promotion' : ''}`,
     preflight?.override && `overrides preflight: ${preflight.override}`,
     preflight?.acknowledge?.join(', ').replace(/^(?=.)/, 'accepts rejections by '),
     policy?.rollBack === true && 'rolls back on failure',
-    policy?.bakeMs !== undefined && `bake ${policy.bakeMs / 1_000}s`,
+    policy?.bakeMs !== undefined && `bake ${formatDuration(policy.bakeMs)}`,
     skipRollback && `skips the automatic rollback: ${skipRollback}`,
     expectErrors && `expects errors, so failed work does not stop it: ${expectErrors}`,
     includeAborted && 'includes changes from an aborted rollout',

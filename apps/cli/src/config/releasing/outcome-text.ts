@@ -23,7 +23,7 @@ export function causeText(cause: string): string {
 
 /** The reason of a failure, or what an instance waits for. */
 export function outcomeDetail({ state, cause, reason }: InstanceOutcome): string | undefined {
-  if (state !== 'failed') return cause && causeText(cause);
+  if (state !== 'failed') return reason ?? (cause && causeText(cause));
   return cause === 'health-check' ? `it failed three health checks in a row (${reason})` : reason;
 }
 

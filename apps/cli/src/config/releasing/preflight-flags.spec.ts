@@ -15,13 +15,23 @@ it.each<[Pick<Preflight, 'state' | 'isEnforced'>, readonly string[]]>([
   expect(lines).toEqual(expected);
 });
 
-it('names the keys that need a restart, also without flags', () => {
+it.each([
+  [undefined, 'has no automatic rollback'],
+  [true, 'these instances restart automatically'],
+] as const)('names the keys that need a restart, also without flags (canRestart: %s)', (canRestart, note) => {
   const lines: string[] = [];
   const restartKeys = [{ namespace: 'shop/env', path: 'PORT' }];
   const group = { app: 'shop', isOtherApp: false, instances: 1, checkedBy: [], violations: [], restartKeys };
-  const preflight: Preflight = { state: 'passed', isBlocked: false, groups: [{ ...group, state: 'passed' }] };
+  const preflight: Preflight = {
+    state: 'passed',
+    isBlocked: false,
+    groups: [{ ...group, canRestart, state: 'passed' }],
+  };
   reportPreflight({ tell: (line) => void lines.push(line) }, { preflight }, undefined);
-  expect(lines).toContain('    restart needed for PORT, where an instance started with another value');
+  expect(lines.slice(2)).toEqual([
+    '    restart needed for PORT, where an instance started with another value',
+    expect.stringContaining(note),
+  ]);
 });
 
 it.each([

@@ -107,6 +107,7 @@ function groupLines({
   isRequired,
   violations,
   restartKeys,
+  canRestart,
   startupKeys,
   uncheckedKeys,
   resources = [],
@@ -132,7 +133,9 @@ function groupLines({
       : []),
     ...instanceLines({ ...group, violations }),
     ...resources.flatMap(resourceLines),
-    ...(restartKeys === undefined ? [] : [`    ${restartText(restartKeys)}`, `    ${unprotectedText}`]),
+    ...(restartKeys === undefined
+      ? []
+      : [`    ${restartText(restartKeys)}`, `    ${restartNote(canRestart)}`]),
     ...(startupKeys === undefined ? [] : [`    warning: ${startupReadText(pathsText(startupKeys))}`]),
     ...(uncheckedKeys === undefined
       ? []
@@ -170,8 +173,11 @@ function pathsText(keys: readonly { readonly path: string }[]): string {
   return visible([...new Set(keys.map(({ path }) => path))].join(', '));
 }
 
-const unprotectedText =
-  'without `conclave run --restart`, a value that needs a restart has no automatic rollback';
+function restartNote(canRestart = false): string {
+  return canRestart
+    ? 'these instances restart automatically'
+    : 'without `conclave run --restart`, a value that needs a restart has no automatic rollback';
+}
 
 function restartText(keys: NonNullable<PreflightGroup['restartKeys']>): string {
   const paths = pathsText(keys);

@@ -75,12 +75,18 @@ export async function warnOfFailures(
     const detail = await center.releaseDetail({ ...each, env }, each.release).catch(() => undefined);
     // Undoing a rollback or restore would bring back the values that it has replaced.
     const canUndo = detail !== undefined && detail.isUndo !== true;
-    const target = `${refText(each)} --env ${env}`;
-    const advice = canUndo
-      ? `correct it, or run \`conclave config rollback ${target} --if-current ${each.release}\``
-      : `check the instances' logs; if its values are the cause, correct them, or find a release that worked with \`conclave config history ${target}\` and pass it to \`rollback --to\``;
+    const advice = failureAdvice(`${refText(each)} --env ${env}`, each.release, canUndo);
     terminal.tell(
       `warning: release ${each.release} stays current, so an instance that starts gets it too; ${advice}`,
     );
   }
+}
+
+function failureAdvice(target: string, release: string, canUndo: boolean): string {
+  const correction = "check the instances' logs; if its values are the cause, correct them";
+  // A first release has no predecessor to return to.
+  if (release === '1') return correction;
+  return canUndo
+    ? `correct it, or run \`conclave config rollback ${target} --if-current ${release}\``
+    : `${correction}, or find a release that worked with \`conclave config history ${target}\` and pass it to \`rollback --to\``;
 }

@@ -41,6 +41,25 @@ it('returns the pending instances at the timeout', async () => {
   expect(await wait({ ...none, pending: 1 })).toMatchObject([{ pending: 1 }]);
 });
 
+it('prints once what a late start waits for', async () => {
+  const restarting = (reason?: string): Progress => ({
+    ...none,
+    pending: 1,
+    restarting: 1,
+    laggards: [
+      {
+        instance: 'pod-1',
+        state: 'pending',
+        outcome: { state: 'in-progress', cause: 'restart', ...(reason && { reason }) },
+      },
+    ],
+  });
+  const late = restarting('the start is late');
+  await wait(restarting(), late, late, { ...none, applied: 1 });
+  const counts = 'waiting: shop/billing: applied 0 of 1, 1 starting';
+  expect(told).toEqual([counts, `${counts}; pod-1: the start is late`]);
+});
+
 describe('an instance that goes missing', () => {
   const before = (polls: number) =>
     Array.from({ length: polls }, () => ({ ...none, applied: 2, pending: 1 }));

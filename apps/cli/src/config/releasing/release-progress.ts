@@ -3,9 +3,11 @@ import {
   CenterError,
   type NumberedRelease,
   type Progress,
+  releaseCounts,
   type Rotation,
 } from '@conclave/center-api';
 import { refText } from '@conclave/config-model';
+import { visible } from '../../table.js';
 import { type Terminal } from '../../terminal.js';
 import { awaitedCount, lostDuringWait } from './lost-instances.js';
 import { causeText, outcomeDetail, startupReadText } from './outcome-text.js';
@@ -158,20 +160,32 @@ function totalOf({ applied, pending, rejected, missing = [] }: Progress): number
 export function waitingLine(progress: readonly Progress[]): string {
   // Only the result can limit these to the changed keys.
   const omitted = { overridden: undefined, restartNeeded: undefined, changedSinceStartup: undefined };
-  return `waiting: ${progress.map((each) => progressLine({ ...each, ...omitted })).join('; ')}`;
+  const counts = progress.map((each) => progressLine({ ...each, ...omitted }));
+  return `waiting: ${[...counts, ...lateStarts(progress).slice(0, 1)].join('; ')}`;
 }
 
-/** The state of a {@link ProgressLog}: the first failure is news, and each further instance is not. */
+/** The state of a {@link ProgressLog}: the first failure or late start is news, and each further instance is not. */
 export function waitingState(progress: readonly Progress[]): string {
-  return progress.some(({ rejected, missing }) => rejected > 0 || missing !== undefined)
-    ? 'failing'
-    : 'applying';
+  const isFailing = progress.some(({ rejected, missing }) => rejected > 0 || missing !== undefined);
+  return `${isFailing ? 'failing' : 'applying'}${lateStarts(progress).length > 0 ? ', late' : ''}`;
+}
+
+function lateStarts(progress: readonly Progress[]): readonly string[] {
+  return progress
+    .flatMap(({ laggards }) => laggards)
+    .flatMap(({ instance, outcome }) =>
+      outcome?.state === 'in-progress' && outcome.reason !== undefined
+        ? visible(`${instance}: ${outcome.reason}`)
+        : [],
+    );
 }
 
 export function progressLine(progress: Progress): string {
-  const { applied, rejected, failed = 0, restarting, unconfirmed, unknown, missing } = progress;
+  const { applied, rejected, failed, selected } = releaseCounts(progress);
+  const { restarting, unconfirmed, unknown, missing } = progress;
   const { restartNeeded, changedSinceStartup, overridden, notExercised } = progress;
   const notes = [
+    selected > 0 && `${selected} in a trial or rollout`,
     restartNeeded && `restart needed on ${restartNeeded.instances}`,
     changedSinceStartup && `may need a restart on ${changedSinceStartup.instances}`,
     overridden && `local overrides on ${overridden.instances}`,

@@ -1,6 +1,7 @@
 import {
   type FrozenDraft,
   hasLeftDrafts,
+  hasRemainingBake,
   instancesOfStep,
   isRequestSignal,
   type Rollout,
@@ -8,7 +9,7 @@ import {
   type RolloutPreview,
   rolloutReasonText,
 } from '@conclave/center-api';
-import { refText } from '@conclave/config-model';
+import { formatDuration, formatElapsed, refText } from '@conclave/config-model';
 import { visible } from '../../table.js';
 import {
   changedSettingLines,
@@ -28,17 +29,16 @@ const holds: Readonly<Record<RolloutHold, string>> = {
   'fleet-failing': 'because other instances fail too',
 };
 
-export function durationText(ms: number): string {
-  const seconds = Math.floor(ms / 1_000);
-  return seconds >= 60 && seconds % 60 === 0 ? `${seconds / 60}m` : `${seconds}s`;
-}
-
 /** One line about the state of a rollout. */
 export function stateLine(rollout: Rollout): string {
   const { state, reason, hold, plan, step, bakedMs, selected, healthy, isConfirming, requests } = rollout;
   const place = `step ${step + 1} of ${plan.steps.length} (${plan.steps[step]})`;
   const why = reason === undefined ? '' : `: ${rolloutReasonText(reason)}`;
-  if (state === 'promoted') return 'promoted';
+  const baked = `baked ${formatElapsed(bakedMs)} of ${formatDuration(plan.bakeMs)}`;
+  if (state === 'promoted') {
+    const by = rollout.promotedBy === undefined ? '' : ` by ${visible(rollout.promotedBy)}`;
+    return hasRemainingBake(rollout) ? `promoted early${by} at ${place}, ${baked}` : `promoted${by}`;
+  }
   if (state === 'aborted' || state === 'paused') return `${state} at ${place}${why}`;
   const cohort = `${healthy} of ${counted(instancesOfStep(rollout), 'instance')} healthy`;
   if (state === 'waiting') return `waiting for promotion: ${cohort}`;
@@ -48,7 +48,7 @@ export function stateLine(rollout: Rollout): string {
     ? 'conclusive request counts and a sign of life'
     : 'a sign of life';
   if (isConfirming === true) return `${place}: ${cohort}, baked; waiting for ${awaited} from each`;
-  return `${place}: ${cohort}, baked ${durationText(bakedMs)} of ${durationText(plan.bakeMs)}`;
+  return `${place}: ${cohort}, ${baked}`;
 }
 
 /**
@@ -73,7 +73,7 @@ export function statusLines(rollout: Rollout): readonly string[] {
   const listed = canaries.slice(0, namedMax);
   const others = rollout.endedAt === undefined ? selected - listed.length : 0;
   return [
-    `rollout ${id} in '${env}' by ${by.name}: steps ${plan.steps.join(',')}, bake ${durationText(plan.bakeMs)}${labels.join('')}`,
+    `rollout ${id} in '${env}' by ${by.name}: steps ${plan.steps.join(',')}, bake ${formatDuration(plan.bakeMs)}${labels.join('')}`,
     ...(rollout.approvedBy === undefined ? [] : [`approved by ${visible(rollout.approvedBy)}`]),
     ...(rollout.expectErrors === undefined ? [] : [`expects errors: ${visible(rollout.expectErrors)}`]),
     ...documents.flatMap(documentLines),
@@ -125,7 +125,8 @@ export function nextLines(rollout: Rollout): readonly string[] {
   return [...requestLines(rollout), ...jobLines(rollout), ...adviceLines(rollout)];
 }
 
-export function adviceLines({ id, env, state, reason, documents, plan }: Rollout): readonly string[] {
+export function adviceLines(rollout: Rollout): readonly string[] {
+  const { id, env, state, reason, documents, plan, cannotPromote } = rollout;
   const command = (name: string): string => `conclave config rollout ${name} ${id} --env ${env}`;
   if (state === 'promoted')
     return documents.map((each) => `released  ${refText(each)} in '${env}' as release ${each.release}`);
@@ -143,11 +144,11 @@ export function adviceLines({ id, env, state, reason, documents, plan }: Rollout
   if (isRequestSignal(reason?.code))
     return [
       `if this is intended: ${command('resume')}`,
-      `otherwise: ${command('abort')}; without a decision, it aborts after ${durationText(plan.deadlineMs)}`,
+      `otherwise: ${command('abort')}; without a decision, it aborts after ${formatDuration(plan.deadlineMs)}`,
     ];
   if (state === 'paused') return [`to continue: ${command('resume')}`];
   return [
-    plan.manual
+    plan.manual && cannotPromote === undefined
       ? `to release it to all instances: ${command('promote')}`
       : `to follow it: ${command('status')} --wait`,
   ];

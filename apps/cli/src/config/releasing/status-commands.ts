@@ -8,7 +8,7 @@ import { pollIntervalMs, progressLine } from './release-progress.js';
 import { type ConfigSession } from '../base/session.js';
 import { utcTime } from '../base/times.js';
 import { namespaceOf, positiveInteger } from '../base/words.js';
-import { verdictWords } from './verdict-lines.js';
+import { verdictWord } from './verdict-lines.js';
 
 /** `conclave config history`: the releases of a namespace, newest first. */
 export async function history(
@@ -35,18 +35,18 @@ export async function history(
   session.show(releases, () =>
     tableLines(
       ['RELEASE', 'TIME (UTC)', 'AUTHOR', 'COMMENT'],
-      releases.flatMap((each) => [...(each.storeRestores ?? []).map(restoreRow), releaseRow(each, session)]),
+      releases.flatMap((each) => [...(each.storeRestores ?? []).map(restoreRow), releaseRow(each)]),
     ),
   );
 }
 
-function releaseRow(summary: ReleaseSummary, { terminal }: ConfigSession): string[] {
+function releaseRow(summary: ReleaseSummary): string[] {
   const { release, releasedAt, releasedBy, comment, restores, restoredTo, isInForce, isUnapproved } = summary;
   const origin = restoredTo === undefined ? restores && `rollback to ${restores}` : restoredText(restoredTo);
   const marks = [
     ...(isInForce ? ['current'] : []),
     ...(isUnapproved ? ['unapproved'] : []),
-    ...(summary.verdict ? verdictWords(summary.verdict, summary.afterVerdict, terminal) : []),
+    ...(summary.verdict ? [verdictWord(summary.verdict, summary.afterVerdict)] : []),
   ];
   return [
     [release, ...marks.map((mark) => `(${mark})`)].join(' '),

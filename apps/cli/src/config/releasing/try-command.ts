@@ -3,6 +3,7 @@ import { exitCodes, UsageError } from '../../exit-codes.js';
 import { visible } from '../../table.js';
 import { type ConfigSession } from '../base/session.js';
 import { namespaceOf } from '../base/words.js';
+import { checkTexts } from './evidence-text.js';
 
 /** How often the state of the instance is checked. */
 const lookEveryMs = 300;
@@ -92,13 +93,15 @@ const words = {
 } as const;
 
 function linesOf({ documents, instance }: Trial): readonly string[] {
-  return documents.map(({ app, namespace, state, error, awaitsRestart }) => {
+  return documents.map(({ app, namespace, state, checks, error, awaitsRestart, isOutdated }) => {
     const kept =
       awaitsRestart === undefined
         ? ''
         : `; not tried, because they apply only at a restart: ${visible(awaitsRestart.join(', '))}`;
     const why = error === undefined ? '' : `: ${visible(error)}`;
-    return `${visible(instance)}  ${app}/${namespace}  ${words[state]}${why}${kept}`;
+    const passed = checks === undefined ? '' : `; succeeded: ${checkTexts([checks]).join(', ')}`;
+    const outdated = isOutdated === true ? '; the draft has changed since the trial began' : '';
+    return `${visible(instance)}  ${app}/${namespace}  ${words[state]}${why}${passed}${kept}${outdated}`;
   });
 }
 

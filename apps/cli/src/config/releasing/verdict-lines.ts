@@ -15,13 +15,12 @@ import {
   type VerdictState,
   type WorkFinding,
 } from '@conclave/center-api';
-import { refText } from '@conclave/config-model';
+import { formatDuration, formatElapsed, refText } from '@conclave/config-model';
 import { type InteractiveTerminal } from '../../terminal.js';
 import { visible } from '../../table.js';
 import { counted, namesText } from '../base/changes.js';
 import { commandLine } from '../base/words.js';
 import { amountTexts, checkTexts, findingText, signalText, workTexts } from './evidence-text.js';
-import { durationText } from './rollout-lines.js';
 
 const missingMax = 100;
 
@@ -69,15 +68,19 @@ const vacancies = {
 
 type Output = Pick<InteractiveTerminal, 'isOutputTerminal'>;
 
-/** What a list shows for a verdict. A person never reads "working", but piped output begins with the API's state. */
+/** What a list shows for a verdict. A person never reads "working". */
+export function verdictWord(state: VerdictState, afterVerdict: AfterVerdict | undefined): string {
+  return (afterVerdict ?? (state === 'working' ? 'no errors seen' : state)).replace('-', ' ');
+}
+
+/** What follows `verdict:`. In piped output, that begins with the API's state. */
 export function verdictWords(
   state: VerdictState,
   afterVerdict: AfterVerdict | undefined,
   output: Output,
 ): readonly string[] {
-  const word = afterVerdict ?? (state === 'working' ? 'no errors seen' : state);
-  const words = output.isOutputTerminal || word === state ? [word] : [state, word];
-  return words.map((each) => each.replace('-', ' '));
+  const [name, word] = [state.replace('-', ' '), verdictWord(state, afterVerdict)];
+  return output.isOutputTerminal || word === name ? [word] : [name, word];
 }
 
 /** @param progress the counts that are printed with the verdict, which can be newer than its evidence. */
@@ -181,7 +184,7 @@ function deathText({ count, instances, cause }: Evidence): string {
   const end =
     cause === 'exited'
       ? `${counted(count, 'start')} exited with 0 before being up`
-      : `${counted(count, 'instance')} died`;
+      : `${counted(count, 'instance')} crashed or ${count === 1 ? 'was' : 'were'} killed`;
   return `${end}${instances.length === 0 ? '' : ` (${namesText(instances, count)})`}`;
 }
 
@@ -220,7 +223,7 @@ function failedWorkText({ work }: Verdict): string {
 }
 
 export function bakeText({ ms, bakedMs }: NonNullable<Verdict['bake']>): string {
-  return `baked ${durationText(bakedMs)} of ${durationText(ms)}`;
+  return `baked ${formatElapsed(bakedMs)} of ${formatDuration(ms)}`;
 }
 
 function untestedText(

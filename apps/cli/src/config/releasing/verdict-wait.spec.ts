@@ -53,8 +53,19 @@ describe('a failed verdict', () => {
     expect([code, lines.at(-1)]).toEqual([4, expect.stringContaining(text)]);
   });
 
+  it('does not call a release current after its rollback, even if the progress lags behind', async () => {
+    const undone = { ...failed, rollback: { revision: '1', documents: [], movedOn: [], skipped: [] } };
+    expect((await output([undone])).join('\n')).not.toContain('stays current');
+  });
+
   it('advises a rollback of a release', async () => {
     expect((await output([failed])).at(-1)).toContain('rollback shop/env --env dev --if-current 11');
+  });
+
+  it('does not advise a rollback of a first release', async () => {
+    const first = { ...failed, documents: [{ ...failed.documents[0]!, release: '1' }] };
+    const advice = (await output([first], { release: '1' })).at(-1);
+    expect(advice).toMatch(/release 1 stays current.*correct them$/);
   });
 
   it('does not advise undoing a rollback or restore', async () => {
@@ -153,12 +164,15 @@ describe('a working verdict', () => {
   it('warns of a tolerated death', async () => {
     const evidence = [...working.documents[0]!.evidence, { ...death, state: 'untested' } as const];
     const { lines, code } = await follow([{ ...working, documents: [{ ...release, evidence }] }]);
-    expect([code, lines[1]]).toEqual([0, expect.stringContaining('warning: 1 instance died (c)')]);
+    expect([code, lines[1]]).toEqual([
+      0,
+      expect.stringContaining('warning: 1 instance crashed or was killed (c)'),
+    ]);
   });
 
   it.each<[string, Partial<Verdict>, Partial<Progress>]>([
     [
-      '1 instance died (c)',
+      '1 instance crashed or was killed (c)',
       { laterFailure: { at: 1, evidence: [{ ...death, state: 'failed' }], findings: [] } },
       {},
     ],

@@ -100,7 +100,8 @@ export async function showVerdict(
     result.progress = (await appliedProgress(session, verdict, target)) ?? result.progress;
     return showPassed(session, verdict, result.progress, target);
   }
-  const current = (await ownProgress(session, verdict)) ?? [];
+  // The progress can lag behind a rollback, and would then show the release as current.
+  const current = rollback === undefined ? ((await ownProgress(session, verdict)) ?? []) : [];
   result.progress = result.progress.map((each, at) => ({ ...each, ...notesOf(current[at]) }));
   if (state !== 'superseded')
     await showProgress(

@@ -43,7 +43,7 @@ export async function rotateKey(session: ConfigSession, owner: string): Promise<
   if (owner.includes('/')) return rotateDataKey(session, owner, (name) => center.secrets.rotateDataKey(name));
   printAppKey(session, await center.secrets.rotateAppKey({ env, app: owner }));
   session.terminal.tell(
-    `deploy it as CONCLAVE_SECRET_KEY, then run: conclave config keys retire ${owner} --env ${env}`,
+    `deploy it as the key in CONCLAVE_URL, or without one as CONCLAVE_SECRET_KEY; then run: conclave config keys retire ${owner} --env ${env}`,
   );
 }
 

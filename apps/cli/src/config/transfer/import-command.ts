@@ -71,7 +71,7 @@ export function importArguments(command: Command): void {
     .option('--expand', 'replace ${NAME} in a .env file with its value from that file, never from the shell')
     .option('--no-expand', 'keep ${NAME} and $NAME in a .env file as text')
     .option('--expand-all', 'like --expand, and also replace $NAME if the file sets that name')
-    .option('--encoding <name>', 'encoding of files that are not UTF-8, such as gbk or windows-1252')
+    .option('--encoding <name>', 'encoding of the files, such as gbk or windows-1252 (default: UTF-8)')
     .option('--force-encoding', 'also apply --encoding to files that are valid UTF-8')
     .addOption(new Option('--layout <layout>', 'layout of the source; detected by default').choices(layouts));
 }

@@ -1,11 +1,14 @@
-import { RequestCounter } from '@conclave/client/internal';
+import { type HttpPorts, RequestCounter } from '@conclave/client/internal';
 import { fakeConclave } from '@conclave/client/testing';
 import {
   currentKey,
   decodeCheck,
+  decodeInstance,
   encodeCurrent,
   encodeInstance,
   encodeVerdict,
+  type InstanceRow,
+  instancesPrefix,
   preflightCapability,
   requestsCapability,
 } from '@conclave/config-model';
@@ -19,14 +22,23 @@ import { planOf } from '../run-plan.js';
 
 export interface PodOptions {
   readonly flags?: RunFlags;
-  /** How the command reports its counts. Default: `module`. */
-  readonly sdk?: 'module' | 'preload' | 'none';
+  /**
+   * How the command reports. A `late-module` connects only once it is up, a `client` is a preload with a client that
+   * assumes that it is up, and an `old-preload` reports no ports. Default: `module`.
+   */
+  readonly sdk?: 'module' | 'late-module' | 'preload' | 'client' | 'old-preload' | 'none';
+  /** True if the command listens on a port for probes from its first moment. */
+  readonly hasSidePort?: boolean;
+  /** A further mode with which this command hangs. */
+  readonly hangsWith?: string;
   /** Default: 1 s, so that a restart takes the 5 s of `--settle`. */
   readonly startMs?: number;
   /** The time from SIGTERM to the exit. Default: none. */
   readonly stopMs?: number;
   /** A worker is not behind the load balancer. */
   readonly isWorker?: boolean;
+  /** True if the instance writes its report to the store. */
+  readonly reports?: boolean;
 }
 
 const namespace = { env: 'dev', app: 'shop', namespace: 'main' };
@@ -79,13 +91,32 @@ export class FakeFleet {
     return this.starts.map(({ seconds }) => Math.floor(seconds));
   }
 
-  /** With the mode `crash`, a command exits instead of coming up. */
+  /**
+   * A command exits instead of coming up with the mode `crash`, and never comes up with one that begins with `hang`. With
+   * `late-crash`, it exits after 30 s, and with one that begins with `errors`, its requests fail.
+   */
   async release(mode: string): Promise<void> {
     const content = JSON.stringify({ mode });
     const sha256 = createHash('sha256').update(content).digest('hex');
     const head = { release: ++this.releases, sha256, extends: [], group: [], content };
     [this.starts, this.releasedAt] = [[], this.now()];
     await this.center.kv.put(currentKey(namespace), encodeCurrent({ ...head, format: 'json' }));
+  }
+
+  /** Stops an instance with SIGTERM, and starts another with the same options, as after a failed liveness probe. */
+  async replace(pod: FakePod): Promise<FakePod> {
+    pod.stop();
+    await this.conclave.advance('3s');
+    const replacement = new FakePod(this, pod.options);
+    this.pods[this.pods.indexOf(pod)] = replacement;
+    return replacement;
+  }
+
+  /** The report of the only instance. */
+  async report(): Promise<InstanceRow> {
+    const prefix = instancesPrefix(namespace.env, namespace.app);
+    const { entries } = await this.center.kv.range(prefix, { prefix: true });
+    return decodeInstance(entries.find(({ key }) => !key.startsWith(`${prefix}_`))!.text);
   }
 
   noteStart(pod: FakePod): void {
@@ -112,7 +143,12 @@ export class FakePod {
   isFrozen = false;
   /** The mode of the release that the instance has accepted. */
   acceptedMode: unknown;
+  hasExited = false;
   private launches = 0;
+  /** The mode of the running command. */
+  private mode = '';
+  private hasServed = false;
+  private readonly instance: CommandInstance;
 
   constructor(
     private readonly fleet: FakeFleet,
@@ -120,8 +156,9 @@ export class FakePod {
   ) {
     const { now, wait, conclave } = fleet;
     const flags = { prefix: 'APP', restart: true, ...options.flags };
-    const client = conclave.client({ scope: 'app', config: { app: namespace.app, env: namespace.env } });
-    const instance = new CommandInstance(client, {
+    const config = { app: namespace.app, env: namespace.env, report: options.reports ?? false };
+    const client = conclave.client({ scope: 'app', config });
+    this.instance = new CommandInstance(client, {
       plan: planOf(['shop/main'], ['server'], flags, {}),
       files: ConfigFiles.open([]),
       channel: this.newChannel(),
@@ -129,15 +166,28 @@ export class FakePod {
       checks: { validate: () => Promise.resolve([]), health: () => this.checkHealth() },
       diagnostics: { log: (line) => void this.logged.push(line), remember: (violations) => violations },
     });
-    void instance.follow().then(() => client.close());
+    void this.instance.follow().then(() => {
+      this.hasExited = true;
+      return client.close();
+    });
     client.config.document$('main').subscribe(({ values }) => (this.acceptedMode = values.get('mode')));
+  }
+
+  /** False until the wrapper takes its first start, or a restart, for up. */
+  get hasRun(): boolean {
+    return this.instance.hasRun;
+  }
+
+  stop(): void {
+    this.instance.installation.forward('SIGTERM');
   }
 
   /** False if the connection fails. */
   serve(): boolean {
     if (this.isFrozen) return false;
     const now = this.fleet.now();
-    this.counter?.responded(undefined, 200, now, now);
+    this.counter?.responded(undefined, this.mode.startsWith('errors') ? 500 : 200, now, now);
+    this.hasServed ||= this.counter !== undefined;
     return this.counter !== undefined;
   }
 
@@ -164,15 +214,36 @@ export class FakePod {
       earlierRow: undefined,
       request: (_: string, check: string) => this.respond(check),
     });
+    const isPreloaded = ['preload', 'client', 'old-preload'].includes(sdk);
+    const members = () => {
+      if (sdk === 'client') return [{ ...member(), row, assumesUp: true }];
+      return sdk === 'module' || (sdk === 'late-module' && this.counter !== undefined) ? [member()] : [];
+    };
+    const ports = () => {
+      if (sdk === 'old-preload') return this.counter === undefined ? [] : [undefined];
+      return isPreloaded ? [this.ports()] : [];
+    };
     return {
       announce: () => undefined,
       liveVariables: [],
       get all() {
-        return sdk === 'module' ? [member()] : [];
+        return members();
+      },
+      get ports() {
+        return ports();
       },
       get counters() {
-        return sdk === 'preload' ? [member()] : [];
+        return isPreloaded ? [member()] : [];
       },
+    };
+  }
+
+  private ports(): HttpPorts {
+    const { hasSidePort = false, isWorker = false } = this.options;
+    const listens = this.counter !== undefined && !isWorker;
+    return {
+      ...(hasSidePort && { 9000: 'probes' }),
+      ...(listens && { 3000: this.hasServed ? 'clients' : 'idle' }),
     };
   }
 
@@ -188,20 +259,25 @@ export class FakePod {
     const run = ({ environment }: Launch): Promise<Outcome> => {
       this.launches++;
       this.fleet.noteStart(this);
-      const start = this.fleet.conclave.clock.setTimer(this.options.startMs ?? 1_000, () => {
-        if (environment['APP_MODE'] === 'crash') end({ kind: 'exited', status: { code: 1 } });
-        else this.counter = new RequestCounter();
+      const { clock } = this.fleet.conclave;
+      const mode = (this.mode = environment['APP_MODE'] ?? '');
+      const crash = (): void => end({ kind: 'exited', status: { code: 1 } });
+      const start = clock.setTimer(this.options.startMs ?? 1_000, () => {
+        if (mode === 'crash') crash();
+        else if (!mode.startsWith('hang') && mode !== this.options.hangsWith)
+          this.counter = new RequestCounter();
       });
+      if (mode === 'late-crash') clock.setTimer(30_000, crash);
       return new Promise((resolve) => {
         end = (outcome) => {
           start.cancel();
-          [this.counter, this.isFrozen] = [undefined, false];
+          [this.counter, this.isFrozen, this.hasServed] = [undefined, false, false];
           resolve(outcome);
         };
       });
     };
     const stop = (): void =>
       void this.fleet.conclave.clock.setTimer(this.options.stopMs ?? 0, () => end({ kind: 'stopped' }));
-    return { run, stop, signal: () => undefined, cancel: () => undefined };
+    return { run, stop, signal: stop, cancel: () => undefined };
   }
 }

@@ -21,13 +21,15 @@ class Machine {
   readonly store = { currentRevision: 1, compactRevision: 0 };
   readonly logger = { debug: vi.fn(), info: vi.fn(), warn: vi.fn(), error: vi.fn() };
   wallMs = 1e12;
+  /** How far the earliest possible time is behind the true one. */
+  uncertaintyMs = 0;
 
   async run(minutes: number, options = hourly, leads = true): Promise<void> {
     const { disk, store, logger } = this;
     await disk.makeDirectory('/member');
-    const clock = new ManualClock();
     const startedAt = this.wallMs;
-    clock.wall = () => startedAt + clock.now();
+    const clock = Object.assign(new ManualClock(), { latestWall: (): number => startedAt + clock.now() });
+    clock.wall = () => clock.latestWall() - this.uncertaintyMs;
     const propose = (_caller: unknown, _kind: unknown, request: Uint8Array): void => {
       store.compactRevision = Number(etcdserverpb.CompactionRequest.decode(request).revision);
     };
@@ -41,7 +43,7 @@ class Machine {
     }
     await compaction.stop();
     expect(clock.pending).toBe(0);
-    this.wallMs = clock.wall();
+    this.wallMs = clock.latestWall();
   }
 
   get retained(): number {
@@ -84,6 +86,15 @@ it('keeps compacting after the wall clock went back by a year', async () => {
   machine.wallMs -= 365 * 24 * 60 * minuteMs;
   for (let run = 0; run < 4; run++) await machine.run(30);
   expect(machine.retained).toBeLessThanOrEqual(72);
+});
+
+it('expires no history that it has sampled while the earliest possible time was a day behind', async () => {
+  const machine = new Machine();
+  machine.uncertaintyMs = 24 * 60 * minuteMs;
+  await machine.run(30);
+  machine.uncertaintyMs = 0;
+  await machine.run(10);
+  expect(machine.store.compactRevision).toBe(0);
 });
 
 it('replaces a damaged file, and warns once', async () => {

@@ -21,6 +21,12 @@ export interface AutoCompactionOptions {
   readonly sampleFile?: string;
 }
 
+/** If the time is uncertain, a sample must not seem older than it is. So `wall` is the earliest possible time. */
+export interface CompactionClock extends Clock {
+  /** The latest possible time, by which samples are saved. Default: `wall`. */
+  latestWall?(): number;
+}
+
 const revisionIntervalMs = 5 * 60_000;
 const hourMs = 3_600_000;
 /** A new leader checks this soon, because a member may restart more often than the regular interval. */
@@ -45,7 +51,7 @@ export class AutoCompaction {
     private readonly parts: {
       readonly replica: Pick<Replica, 'propose'>;
       readonly store: Pick<MvccStore, 'currentRevision' | 'compactRevision'>;
-      readonly clock: Clock;
+      readonly clock: CompactionClock;
       readonly disk: Disk;
       readonly logger: Logger;
     },
@@ -119,9 +125,8 @@ export class AutoCompaction {
     this.samples.splice(0, expired.length);
     // The newest expired sample is saved too, in case the member restarts before it is compacted.
     const kept = [...expired.slice(-1), ...this.samples];
-    this.file?.write(
-      kept.map(({ at, revision }) => ({ at: Math.round(clock.wall() - (now - at)), revision })),
-    );
+    const wall = clock.latestWall?.() ?? clock.wall();
+    this.file?.write(kept.map(({ at, revision }) => ({ at: Math.round(wall - (now - at)), revision })));
     return expired.at(-1)?.revision;
   }
 

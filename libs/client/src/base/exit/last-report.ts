@@ -18,23 +18,6 @@ export interface LastReport {
   readonly sentAt: number | undefined;
 }
 
-export interface EndingReporter {
-  /** Identifies its store, environment and app. */
-  readonly app: string;
-  readonly isCanary: () => boolean;
-  readonly lastReport: () => LastReport | undefined;
-  readonly onSignal: () => void;
-}
-
-/** Connects the report of one client to the end of its process. */
-export interface ProcessEnd {
-  readonly isSignalled: boolean;
-  open(reporter: EndingReporter): void;
-  /** Call it when a verdict or rollout may begin to observe this process. */
-  watchSignals(): void;
-  close(last: LastReport | undefined): void;
-}
-
 /** The exit codes with which launchers and handlers pass on SIGINT and SIGTERM. */
 const signalCodes: readonly number[] = [130, 143];
 /** Removes the row if the process ends between two calls. */

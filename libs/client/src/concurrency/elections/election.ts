@@ -89,7 +89,7 @@ export class Election {
    * ```ts
    * import { createClient, op } from '@conclave/client';
    *
-   * await using client = createClient({ endpoints: ['127.0.0.1:2379'] });
+   * await using client = createClient();
    *
    * const leadership = await client.elections.election('planner').campaign({ value: 'worker-1' });
    * try {
@@ -141,7 +141,7 @@ export class Election {
    * import { setTimeout } from 'node:timers/promises';
    * import { createClient } from '@conclave/client';
    *
-   * const client = createClient({ endpoints: ['127.0.0.1:2379'] });
+   * const client = createClient();
    *
    * await client.elections.election('outbox').runAsLeader(async (leadership) => {
    *   while (!leadership.stopping.aborted) {

@@ -57,7 +57,7 @@ const optionNames = namesOf<SqlFencingGateOptions<SqlTransaction>>()({
  * import { createClient, fencingTableSql, sqlFencingGate } from '@conclave/client';
  * import pg from 'pg';
  *
- * const client = createClient({ endpoints: ['127.0.0.1:2379'] });
+ * const client = createClient();
  * const pool = new pg.Pool();
  * await pool.query(fencingTableSql('postgres'));
  *

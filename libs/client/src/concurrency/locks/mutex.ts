@@ -145,7 +145,7 @@ export class DistributedMutex {
    * ```ts
    * import { createClient } from '@conclave/client';
    *
-   * await using client = createClient({ endpoints: ['127.0.0.1:2379'] });
+   * await using client = createClient();
    *
    * await client.locks.mutex('invoice/7').run(
    *   async (lock) => {

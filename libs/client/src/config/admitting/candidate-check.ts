@@ -70,12 +70,16 @@ interface Findings {
 }
 
 /** Parses a candidate like a release. @throws ConfigModelError when it cannot be parsed. */
-export function* loadCandidate(row: CandidateRow): Steps<LoadedCandidate> {
+export function* loadCandidate(
+  row: CandidateRow,
+  reader: Pick<ConfigReader, 'find'>,
+): Steps<LoadedCandidate> {
   const { format, content, isBase } = row;
   const sha256 = createHash('sha256').update(content).digest('hex');
   const head = { release: 0n, sha256, format, extends: row.extends, group: [], content };
-  const release = yield* loadRelease({ head, gray: undefined, isTrial: false, modRevision: 0n }, undefined);
-  return { name: formatRef(row.ref), isBase, release };
+  const name = formatRef(row.ref);
+  const choice = { head, gray: undefined, isTrial: false, modRevision: 0n };
+  return { name, isBase, release: yield* loadRelease(choice, undefined, reader.find(name)?.parser) };
 }
 
 /**

@@ -1,8 +1,8 @@
-import { filter, firstValueFrom, type Observable, Subject, type Subscription } from 'rxjs';
+import { filter, firstValueFrom, type Observable, Subject, type Subscription, takeWhile } from 'rxjs';
 import { abortable, pauseWithoutStalls } from '../../base/cancellation.js';
 import { ClosedError, ConfigInvalidError, UnavailableError } from '../../base/errors.js';
 import { type GivenAddresses } from '../../base/host.js';
-import { Stop } from '../../base/stop.js';
+import { Stop, whenAborted } from '../../base/stop.js';
 import { type UnsavedState } from '../../cache/save-at-exit.js';
 import { type BatchCause } from '../../watch/revision-batch.js';
 import { type ConfigSettings, namespaceName, shownName } from '../model/config-options.js';
@@ -101,7 +101,7 @@ export class ConfigReader {
       !this.asked.some(({ name, source }) => source === 'cache' && this.accepted.rows.has(name)) &&
       application.usesNewest();
     // A client in the command of `conclave run` follows the choice of that.
-    if (state !== undefined && wiring.process !== undefined && wiring.link === undefined) {
+    if (state !== undefined && wiring.process !== undefined && settings.wrapper === undefined) {
       this.lastRun = new LastRunCache(state, { ...application, usesNewest, process: wiring.process });
       if (settings.mode !== 'require-live')
         this.failedStart = new FailedStart(
@@ -196,15 +196,15 @@ export class ConfigReader {
 
   /** True if this client runs before the application has loaded the config classes of that namespace. */
   mayYetReject(name: string): boolean {
-    const { isPreload, isLoader } = this.settings.wiring;
+    const { role } = this.settings.wiring;
     if (!this.isEarly) return false;
-    if (this.find(name) === undefined || isLoader === true) return true;
-    return isPreload !== true && (!this.isServing() || this.requested(name)?.hasFailedStart === true);
+    if (this.find(name) === undefined || role === 'loader') return true;
+    return role !== 'preload' && (!this.isServing() || this.requested(name)?.hasFailedStart === true);
   }
 
   private get isEarly(): boolean {
     const { preloaded, wiring } = this.settings;
-    return !this.hasStarted && (preloaded !== undefined || wiring.isLoader === true);
+    return !this.hasStarted && (preloaded !== undefined || wiring.role === 'loader');
   }
 
   /** Waits for the time limit of the start again, if the store has still not delivered the namespace. */
@@ -345,12 +345,24 @@ export class ConfigReader {
       this.failedStart?.load(),
       this.files.start(),
       this.dataKeys.start(),
+      this.awaitWrapper(),
     ]);
     this.preparing = ready.then(() => {
       this.isPrepared = true;
       this.refresh('initial');
       this.updated();
     });
+  }
+
+  /** The first message of `conclave run` names the releases behind the variables, on which every fallback depends. */
+  private async awaitWrapper(): Promise<void> {
+    const { wrapper, startMs } = this.settings;
+    if (wrapper === undefined) return;
+    const informed = new Stop();
+    const complete = (): void => informed.abort();
+    wrapper.decisions$.pipe(takeWhile((decisions) => decisions === undefined)).subscribe({ complete });
+    whenAborted(this.stopping.signal, complete);
+    await pauseWithoutStalls(this.context.clock, startMs, informed).catch(() => undefined);
   }
 
   /** A state that lists other endpoints may still be from this cluster, and a start on a rejected release needs it. */

@@ -1,7 +1,8 @@
-import { firstValueFrom } from 'rxjs';
-import { describe, expect, it } from 'vitest';
-import { type ReportLink } from '../../base/shared-report.js';
+import { BehaviorSubject, firstValueFrom } from 'rxjs';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { type Decisions, type JoinedWrapper } from '../../base/shared-report.js';
 import { type ConclaveClient } from '../../client.js';
+import { InstanceChannel } from '../../process/instance-channel.js';
 import { outcomeOf } from '../../testing/outcome.js';
 import { configClass } from '../model/config-class.js';
 import { internal, type InternalConfigOptions } from '../model/config-options.js';
@@ -191,18 +192,30 @@ describe('a client in the command of conclave run', () => {
     const view = await firstValueFrom(center.client({ cache: false }).config.document$('env'));
     const rejected: string[] = [];
     const ignore = (): void => undefined;
-    const link: ReportLink = {
-      ...{ build: 'run', namespaces: ['shop/env'], restartRules: { paths: [] }, cacheDir: undefined },
-      ...{ onDecision: ignore, start: ignore, send: ignore, serve: ignore, close: ignore },
+    const channel = new InstanceChannel({
+      rejoinMs: 60_000,
+      clock: center.clock,
+      isRestarting: () => false,
+      failed: ignore,
+      dropped: ignore,
+      rejected: (identities) => void rejected.splice(0, Infinity, ...identities),
+    });
+    onTestFinished(() => channel.close());
+    const decisions = { current: [identityOf(view)], startup: { 'shop/env': startupDocuments(view) } };
+    channel.announce(decisions);
+    const wrapper: JoinedWrapper = {
+      ...{ app: 'shop', env: 'dev', instanceId: 'pod-1', labels: {}, build: 'run', namespaces: ['shop/env'] },
+      restartRules: { paths: [] },
+      socket: channel.socket,
+      counterSocket: channel.counterSocket,
       decisionMs: 30_000,
-      decisions: () => ({ current: [identityOf(view)], startup: { 'shop/env': startupDocuments(view) } }),
-      started: new Promise(ignore),
-      reject: (identities) => void rejected.splice(0, Infinity, ...identities),
+      joinsAtOnce: true,
+      decisions$: new BehaviorSubject<Decisions | undefined>(undefined),
     };
     const options: Partial<InternalConfigOptions> = {
       report: true,
       start: { up: 'manual' },
-      [internal]: { link },
+      [internal]: { wrapper },
     };
     return { client: center.client(options), rejected, variables: identityOf(view) };
   }
@@ -215,6 +228,6 @@ describe('a client in the command of conclave run', () => {
     center.publish(Object.fromEntries(released.map((name) => [name, { content: 'max: 9' }])));
     const { client, rejected, variables } = await joined(center);
     await expect(client.config.ref(classOf(namespace, 5))).rejects.toThrow('max: is too high');
-    expect(rejected).toEqual([variables]);
+    await vi.waitFor(() => expect(rejected).toEqual([variables]));
   });
 });

@@ -63,7 +63,8 @@ export class Fallbacks {
     const isCached = ({ name, received }: RequestedNamespace): boolean =>
       changedSince(viewOf(layers.cachedParts(name)), received?.parts).length === 0;
     return (
-      settings.wiring.hasRun !== undefined || (settings.wiring.isPreload === true && asked().every(isCached))
+      settings.wiring.command?.hasRun !== undefined ||
+      (settings.wiring.role === 'preload' && asked().every(isCached))
     );
   }
 }

@@ -215,7 +215,7 @@ export class ReleaseAdmission {
   private validate({ views, kind }: Candidate, signal: AbortSignal): Promise<readonly string[]> {
     const { validators, settings } = this.context;
     // The validator of `conclave run` starts its command with the first views, and must only check their replacement.
-    const isApplying = settings.wiring.hasRun !== undefined;
+    const isApplying = settings.wiring.command?.hasRun !== undefined;
     if (kind === 'release' || (kind === 'cached' && isApplying))
       return validators.run(views(), { purpose: 'release', signal });
     return validators.run(

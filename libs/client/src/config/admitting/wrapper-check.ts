@@ -1,5 +1,5 @@
 import { filter, firstValueFrom, map, startWith, Subject } from 'rxjs';
-import { type Decisions, type ReportLink } from '../../base/shared-report.js';
+import { type JoinedWrapper } from '../../base/shared-report.js';
 import { type DocumentView } from '../model/document-view.js';
 import { documentsOf, inputsOf } from '../receiving/effective-document.js';
 import { type RequestedNamespace } from './admission-state.js';
@@ -21,28 +21,26 @@ export function identityOf(view: DocumentView): string {
  * Invariant: the wrapper decides before it restarts the command, and without this client, so waiting cannot deadlock.
  */
 export function awaitWrapperCheck(
-  link: ReportLink,
+  wrapper: JoinedWrapper,
   validators: Validators,
   reader: Pick<ConfigReader, 'asked' | 'retryRejected'>,
 ): void {
-  const decided = new Subject<void>();
+  const decided = new Subject<unknown>();
   let hasPassed = true;
-  link.onDecision(() => {
-    decided.next();
-    // A rejection can end with a release of a namespace that only the wrapper reads.
-    if (!hasPassed) reader.retryRejected();
-  });
+  wrapper.decisions$.subscribe(decided);
+  // A rejection can end with a release of a namespace that only the wrapper reads.
+  decided.subscribe(() => hasPassed || reader.retryRejected());
   const validate = async (
     views: readonly DocumentView[],
     signal: AbortSignal,
   ): Promise<readonly string[]> => {
     const verdict$ = decided.pipe(
       startWith(undefined),
-      map(() => (signal.aborted ? [] : verdictOn(views, link, reader.asked))),
+      map(() => (signal.aborted ? [] : verdictOn(views, wrapper, reader.asked))),
       filter((verdict) => verdict !== undefined),
     );
     hasPassed = false;
-    const violations = await firstValueFrom(verdict$);
+    const violations = await firstValueFrom(verdict$, { defaultValue: [] });
     // A fallback passes, but the release that it replaces is still rejected.
     const hasFallback = views.some((view) => inputsOf(view)?.source === 'cache');
     if (!signal.aborted) hasPassed = violations.length === 0 && !hasFallback;
@@ -51,17 +49,17 @@ export function awaitWrapperCheck(
   validators.add(
     (documents, { purpose, signal }) =>
       purpose === 'release' ? validate([...documents.values()], signal) : [],
-    { timeout: link.decisionMs, countsAsCheck: false },
+    { timeout: wrapper.decisionMs, countsAsCheck: false },
   );
 }
 
 /** Undefined while the wrapper has not decided. */
 function verdictOn(
   views: readonly DocumentView[],
-  link: ReportLink,
+  wrapper: JoinedWrapper,
   asked: readonly RequestedNamespace[],
 ): readonly string[] | undefined {
-  const { current = [], passed = [], rejected = [] }: Decisions = link.decisions();
+  const { current = [], passed = [], rejected = [] } = wrapper.decisions$.value ?? {};
   // A release that this client keeps has passed earlier, although the wrapper may have moved on.
   const kept = asked.flatMap(({ accepted }) =>
     accepted && inputsOf(accepted)?.source === 'server' ? identityOf(accepted) : [],
@@ -69,7 +67,7 @@ function verdictOn(
   const allowed = new Set([...current, ...passed, ...kept]);
   const open = views.filter((view) => {
     const { name = '', source } = inputsOf(view) ?? {};
-    const isChecked = source === 'server' && link.namespaces.includes(name) && !allowed.has(name);
+    const isChecked = source === 'server' && wrapper.namespaces.includes(name) && !allowed.has(name);
     return isChecked && !allowed.has(identityOf(view));
   });
   if (open.length === 0) return [];

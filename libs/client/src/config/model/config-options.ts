@@ -4,8 +4,6 @@ import {
   formatRef,
   type InstanceTraits,
   parseRef,
-  type RestartRules,
-  type VariableOptions,
 } from '@conclave/config-model';
 import { hostname, networkInterfaces } from 'node:os';
 import { type OnConfigWarning } from '../../base/config-warning.js';
@@ -13,13 +11,14 @@ import { type Duration, durationMs } from '../../base/duration.js';
 import { InvalidArgumentError } from '../../base/errors.js';
 import { type ProcessIdentity } from '../../base/process-identity.js';
 import { type RequestSource } from '../../base/request-source.js';
-import { type ReportLink, type ReportMembers } from '../../base/shared-report.js';
+import { type JoinedWrapper, type WrappedCommand } from '../../base/shared-report.js';
 import { type CacheFiles, nodeCacheFiles } from '../../cache/cache-files.js';
 import { type CacheStore } from '../../cache/cache-store.js';
 import { fileCache } from '../../cache/file-cache.js';
 import { messageOf } from './error-message.js';
 import { type Preloaded } from './preloaded.js';
 import { SecretKeys } from './secret-keys.js';
+import { type LiveSource } from './variable-source.js';
 
 /**
  * Identifies the configuration to read: an app in an environment, and the attributes of this instance that gray release
@@ -100,6 +99,11 @@ export interface ConfigOptions extends ConfigIdentity {
    */
   readonly holdRelease?: Duration;
   /**
+   * Variables of the preload or `conclave run` that follow releases in refs, documents and NestJS's `ConfigService`.
+   * `process.env` keeps their startup values. Default: none.
+   */
+  readonly liveVariables?: readonly string[];
+  /**
    * Paths, with their children, that keep their startup value in all namespaces. A change is reported as
    * needing a restart. Default: none.
    */
@@ -119,6 +123,7 @@ export const internal = Symbol('internal config options');
 export interface InternalConfigOptions extends ConfigOptions {
   readonly [internal]?: ProcessWiring & {
     readonly preloaded?: Preloaded;
+    readonly wrapper?: JoinedWrapper;
     /** Reads current releases although a gray rule matches. */
     readonly ignoresGray?: boolean;
   };
@@ -126,32 +131,19 @@ export interface InternalConfigOptions extends ConfigOptions {
 
 /** What follows from the role of the process. */
 export interface ProcessWiring {
+  /** `loader` is the client of `configCenterLoader`, which closes before the module's own starts. */
+  readonly role?: 'preload' | 'module' | 'loader';
+  /** Set for the client of `conclave run`. */
+  readonly command?: WrappedCommand;
+  /** True when the options name no endpoints, so that `CONCLAVE_URL` and `.env.example` describe the variables. */
+  readonly usesUrl?: boolean;
+  readonly liveSource?: LiveSource;
   /** The value of a variable that takes precedence over a released path of an `app/namespace`. */
   readonly localValue?: (name: string, path: string) => string | undefined;
-  /** True for a path whose variable is not restart-only. */
-  readonly isLive?: (path: string) => boolean;
-  /** The names of those variables. */
-  readonly liveVariables?: readonly string[];
-  /** Set by `conclave run`: the keys that its command gets only at a restart. */
-  readonly restartRules?: RestartRules;
-  /** Set when the documents that this client requests reach the application only as these variables. */
-  readonly variables?: VariableOptions | undefined;
   /** Set when the client learns whether this process has started, so that its cache can keep the last run. */
   readonly process?: ProcessIdentity | undefined;
-  /** Set when a validator applies releases. True when the application has run with the last one that it has accepted. */
-  readonly hasRun?: () => boolean;
-  /** Identifies the endpoints and the user. Only clients that agree in it can share a report. */
+  /** Identifies the endpoints and the user. Only clients that agree in it can be one instance. */
   readonly connection?: string;
-  /** Set for the preload's own client. */
-  readonly isPreload?: true;
-  /** Set for the client of `configCenterLoader`, which closes before the application's own starts. */
-  readonly isLoader?: true;
-  /** How long the first report waits. */
-  readonly quietMs?: number;
-  /** Clients in other processes that belong to this instance. */
-  readonly members?: ReportMembers;
-  /** The instance that this client belongs to, instead of being one. */
-  readonly link?: ReportLink;
   /** Replaces the requests of this process, for an instance that is simulated. */
   readonly requests?: RequestSource;
   /** Replaces the ID of this process's script, for an instance that is simulated. */
@@ -184,6 +176,7 @@ export interface ConfigSettings {
   readonly restartOnly: readonly string[];
   readonly restartsApplication: boolean;
   readonly preloaded: Preloaded | undefined;
+  readonly wrapper: JoinedWrapper | undefined;
   readonly wiring: ProcessWiring;
   readonly warn: OnConfigWarning;
 }
@@ -210,7 +203,7 @@ export function settingsOf(options: InternalConfigOptions, warn: OnConfigWarning
     mode: options.start?.mode ?? 'allow-cached',
     startMs: durationMs(options.start?.timeout ?? '5s', 'config.start.timeout'),
     holdMs,
-    cache: cache === false ? undefined : withWrapperCache(cache, options[internal]?.link, warn),
+    cache: cache === false ? undefined : withWrapperCache(cache, options[internal]?.wrapper?.cacheDir, warn),
     overrideFile: options.overrideFile,
     files: options.files ?? nodeCacheFiles,
     moduleValue: options.moduleValues ?? (() => undefined),
@@ -229,6 +222,7 @@ export function settingsOf(options: InternalConfigOptions, warn: OnConfigWarning
     restartOnly: checkedPaths(options.restartOnly ?? []),
     restartsApplication: options.restartsApplication ?? false,
     preloaded: options[internal]?.preloaded,
+    wrapper: options[internal]?.wrapper,
     wiring: options[internal] ?? {},
     warn,
   };
@@ -243,9 +237,9 @@ export function isUpManual(start: ConfigOptions['start']): boolean {
 }
 
 /** With `--cache-dir`, only the wrapper's cache may have survived, and a start on a rejected release needs one. */
-function withWrapperCache(own: CacheStore, link: ReportLink | undefined, warn: OnConfigWarning): CacheStore {
-  if (link?.cacheDir === undefined) return own;
-  const wrapper = fileCache({ directory: link.cacheDir, onWarning: warn });
+function withWrapperCache(own: CacheStore, directory: string | undefined, warn: OnConfigWarning): CacheStore {
+  if (directory === undefined) return own;
+  const wrapper = fileCache({ directory, onWarning: warn });
   return {
     load: async (id) => (await own.load(id)) ?? wrapper.load(id),
     save: (id, state) => own.save(id, state),

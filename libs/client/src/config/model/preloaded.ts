@@ -1,4 +1,5 @@
 import { type VariableOptions } from '@conclave/config-model';
+import { type ClientWarning } from '../../base/host.js';
 import { type StartupDocument } from '../../base/shared-report.js';
 import { unsupportedVersionError } from '../../base/unsupported-version.js';
 import { type UnsavedState } from '../../cache/save-at-exit.js';
@@ -7,22 +8,12 @@ import { type Standby } from '../../lease/live-lease.js';
 import { type DocumentView } from './document-view.js';
 import { type ConfigValidator } from './config-validator.js';
 
-/** The client that reports the process as an instance. */
-export interface Reporter {
-  readonly startedAt: number;
-  /** Stops reading, reporting and responding, but leaves its row in the store. */
-  pause(): void;
+/** A client that reads the preloaded namespaces. */
+export interface PreloadReader {
   /** Resolves when the accepted configuration is in the cache. */
   saveCache(): Promise<void>;
   /** The cache states that record a successful exit. */
   finish(): readonly UnsavedState[];
-}
-
-/** The preload's client, which an application's client replaces. */
-export interface Predecessor {
-  readonly startedAt: number;
-  /** Call it when its row is no longer needed. */
-  close(): void;
 }
 
 /** The time in which loading the application may block the main thread, so that another one keeps its reports alive. */
@@ -40,6 +31,8 @@ export interface Loading {
  * such as the CommonJS one, so this has no classes, and later versions may only add to it.
  */
 export interface Preloaded {
+  /** Only the clients of this SDK version share the preload's instance. The preload of 0.6.0 lacks it. */
+  readonly version?: string;
   readonly app: string;
   readonly env: string;
   readonly endpoints: readonly string[];
@@ -56,6 +49,8 @@ export interface Preloaded {
   readonly schemaId: string | undefined;
   /** True when the application's clients do not report by default. */
   readonly isTool: boolean;
+  /** How long the preload's first report waits. */
+  readonly quietMs: number;
   /** Undefined in a tool. */
   readonly loading: Loading | undefined;
   /** The app key in the preload's URL. The preload of 0.6.0 lacks this method. */
@@ -82,10 +77,14 @@ export interface Preloaded {
   overriddenPaths(name: string, view: DocumentView): readonly string[];
   /** Receives the document that the application rejects, or undefined when it accepts the newest one. */
   noteRejection(name: string, view: DocumentView | undefined): void;
-  /** The first reporter is the preload's own. The second replaces it, so that the process stays one instance. */
-  attach(reporter: Reporter): Predecessor | undefined;
-  /** When the application has closed its last client, the preload reports again. */
-  detach(reporter: Reporter): void;
+  /** The client whose values the next start may use: the preload's, or the application's first. It may have closed. */
+  reader?: PreloadReader;
+  /** Set when the preload has warned that authentication is disabled. */
+  hasWarnedOfAuth?: boolean;
+  /** Called when an instance of the application has closed. If it was the last, the preload reports again. */
+  onInstanceClosed(): void;
+  /** Closes the preload's own client. */
+  closeClient(): void;
 }
 
 const slot = Symbol.for('@conclave/client/preloaded');
@@ -101,4 +100,9 @@ export function currentPreloaded(): Preloaded | undefined {
   if (preloaded !== undefined && !Reflect.has(preloaded, 'startupDocuments'))
     throw unsupportedVersionError('the preload of this process');
   return preloaded;
+}
+
+/** True for a warning that the preload has already printed. An application's own handler still gets it. */
+export function isPrintedByPreload({ code }: ClientWarning): boolean {
+  return code === 'auth-not-enabled' && holder[slot]?.hasWarnedOfAuth === true;
 }

@@ -1,5 +1,6 @@
 import {
   ConfigModelError,
+  type EffectiveDocument,
   familyOf,
   flatten,
   type ConfigTree,
@@ -12,6 +13,7 @@ import {
   renderDocument,
   unflatten,
 } from '@conclave/config-model';
+import { isDeepStrictEqual } from 'node:util';
 import { type Revision } from '../../base/entry.js';
 import {
   type ConfigFreshness,
@@ -71,7 +73,7 @@ function effectiveDocument(parts: DocumentLayers): DocumentView {
   const topFormat = layers.at(-1)?.document.format ?? 'json';
   const sealed =
     override === undefined
-      ? overlay(layers)
+      ? sharedOverlay(layers)
       : withItemOverrides(override, (entries) => overlay([...layers, overrideLayer(entries, topFormat)]));
   const { format, values, origins, tree } = openedDocument(sealed, parts.secrets);
   const usesRelease = pinned === undefined && release !== undefined;
@@ -90,6 +92,26 @@ function effectiveDocument(parts: DocumentLayers): DocumentView {
     revision: revisionOf(parts),
     freshness,
   });
+}
+
+type Layers = readonly OverlayLayer<ValueOrigin>[];
+
+/** By the topmost document. Secrets in these overlays are still encrypted. */
+const overlays = new WeakMap<
+  ParsedDocument,
+  { readonly layers: Layers; readonly result: EffectiveDocument<ValueOrigin> }
+>();
+
+/** The same layers are merged for a candidate, for its release, and for the comparison with the next candidate. */
+function sharedOverlay(layers: Layers): EffectiveDocument<ValueOrigin> {
+  const top = layers.at(-1)!.document;
+  const known = overlays.get(top);
+  const isKnown = ({ document, origin }: Layers[number], at: number): boolean =>
+    document === known?.layers[at]?.document && isDeepStrictEqual(origin, known.layers[at].origin);
+  if (known?.layers.length === layers.length && layers.every(isKnown)) return known.result;
+  const result = overlay(layers);
+  overlays.set(top, { layers, result });
+  return result;
 }
 
 /** Returns the document, or the reason why it cannot be made. */

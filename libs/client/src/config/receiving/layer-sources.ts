@@ -49,8 +49,8 @@ export class LayerSources {
 
   /** False if the variables of this process came from a later release than these documents, or from a part of one. */
   fitsVariables(parts: DocumentLayers): boolean {
-    const { preloaded, wiring } = this.settings;
-    return (preloaded?.namespaces ?? wiring.link?.namespaces ?? []).every((namespace) =>
+    const { preloaded, wrapper } = this.settings;
+    return (preloaded?.namespaces ?? wrapper?.namespaces ?? []).every((namespace) =>
       documentsOf(this.startupParts(namespace)).every((variables) =>
         documentsOf(parts).every(({ name, release }) => {
           if (release.modRevision >= variables.release.modRevision) return true;
@@ -85,10 +85,12 @@ export class LayerSources {
 
   /** The releases that the preload or `conclave run` has turned into this process's variables. */
   startupParts(name: string): DocumentLayers | undefined {
-    const { preloaded, wiring } = this.settings;
+    const { preloaded, wrapper } = this.settings;
     const found =
       this.startup.get(name) ??
-      loadStartupRelease(preloaded?.startupDocuments(name) ?? wiring.link?.decisions().startup?.[name] ?? []);
+      loadStartupRelease(
+        preloaded?.startupDocuments(name) ?? wrapper?.decisions$.value?.startup?.[name] ?? [],
+      );
     this.startup.set(name, found);
     const freshness: ConfigFreshness = { kind: 'cached', savedAt: this.createdAt };
     return found && { ...this.parts(name, 'cache', freshness, found), isStartup: true };

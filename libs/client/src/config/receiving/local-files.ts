@@ -1,6 +1,7 @@
 import {
   checkDepth,
   type ConfigValue,
+  decodeTextLeniently,
   documentFormats,
   flatten,
   isTree,
@@ -10,7 +11,7 @@ import {
 } from '@conclave/config-model';
 import { type Clock, type Timer } from '../../base/runtime.js';
 import { type PinnedState } from '../../cache/cache-store.js';
-import { decodePinned, pinnedText } from '../../cache/pinned-format.js';
+import { decodePinned } from '../../cache/pinned-format.js';
 import { type ConfigSettings, namespaceName } from '../model/config-options.js';
 import { messageOf } from '../model/error-message.js';
 import { correctionsOf } from './release-content.js';
@@ -112,7 +113,7 @@ export class LocalFiles {
     let bytes: Uint8Array | undefined;
     try {
       bytes = await files.read(overrideFile);
-      const seen = bytes === undefined ? '' : pinnedText(bytes);
+      const seen = bytes === undefined ? '' : decodeTextLeniently(bytes);
       if (seen === this.seenOverride && this.startProblem === undefined) return false;
       this.seenOverride = seen;
       this.overrides = this.overrideValues(seen, overrideFile);
@@ -137,9 +138,11 @@ export class LocalFiles {
   /** The preload sets its variables without this file, so not even a restart would apply such an entry. */
   private checkNotPreloaded(name: string, path: string, value: ConfigValue): void {
     const { preloaded, wiring } = this.settings;
-    if (preloaded?.namespaces.includes(name) !== true || wiring.isLoader === true) return;
+    if (preloaded?.namespaces.includes(name) !== true || wiring.role === 'loader') return;
     const leaves = isTree(value) ? [...flatten(value).keys()].map((leaf) => `${path}.${leaf}`) : [path];
-    const fixed = leaves.find((leaf) => preloaded.covers(name, leaf) && wiring.isLive?.(leaf) !== true);
+    const fixed = leaves.find(
+      (leaf) => preloaded.covers(name, leaf) && wiring.liveSource?.isLive(leaf) !== true,
+    );
     if (fixed !== undefined)
       throw new Error(
         `${preloaded.variableOf(fixed)} is set by the preload, which does not read this file; move the entry to the environment, or add the variable to liveVariables`,

@@ -37,6 +37,7 @@ import {
   type LoadedRelease,
   UnusableReleaseError,
 } from './release-content.js';
+import { type LastParse } from './last-parse.js';
 import { type GateNeed, type NamespaceState, type Rejection } from './release-gate.js';
 
 export interface FeedDependencies {
@@ -46,6 +47,7 @@ export interface FeedDependencies {
   readonly newBackoff: () => Backoff;
   readonly traits: ReaderTraits;
   readonly cohorts: CohortLookup;
+  readonly parser: LastParse;
   readonly dataKeys: Pick<DataKeys, 'lacks' | 'fetch'>;
 }
 
@@ -426,7 +428,7 @@ export class NamespaceFeed {
 
   private *load(chosen: ReleaseChoice, row: StoredRow | undefined) {
     try {
-      const release = yield* loadRelease(chosen, row);
+      const release = yield* loadRelease(chosen, row, this.context.parser);
       if (release.warnings.length > 0)
         this.observer.corrected(chosen.head.release, correctionsOf(release.warnings));
       return { release, problem: undefined };

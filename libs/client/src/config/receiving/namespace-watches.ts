@@ -13,7 +13,10 @@ import { type GateNeed, type NamespaceState, ReleaseGate } from './release-gate.
 import { retryFailedMs } from './retried-watch.js';
 import { NamespaceWatch, type TrackedNamespace } from './tracked-namespace.js';
 
-export interface WatchDependencies extends Omit<FeedDependencies, 'traits' | 'dataKeys' | 'cohorts'> {
+export interface WatchDependencies extends Omit<
+  FeedDependencies,
+  'parser' | 'traits' | 'dataKeys' | 'cohorts'
+> {
   readonly store: KvStore;
 }
 
@@ -117,7 +120,7 @@ export class NamespaceWatches {
     this.gate.watch(name);
     tracked.feed = new NamespaceFeed(
       { ...parseRef(name), env },
-      { ...this.context, traits, dataKeys: this.dataKeys, cohorts: this.cohorts },
+      { ...this.context, traits, dataKeys: this.dataKeys, cohorts: this.cohorts, parser: tracked.parser },
       {
         inUse: () => {
           this.noteCached(tracked);

@@ -3,12 +3,12 @@ import {
   type NamespaceId,
   type DocumentWarning,
   type ParsedDocument,
-  parseReleasedInSteps,
   releaseKey,
 } from '@conclave/config-model';
 import { createHash } from 'node:crypto';
 import { type Steps } from '../../base/sliced-work.js';
 import { type Kv } from '../../kv/kv.js';
+import { LastParse } from './last-parse.js';
 import { type ReleaseChoice, type StoredRow, textOf } from './release-choice.js';
 
 /** A release with its parsed document. */
@@ -33,7 +33,11 @@ export class UnusableReleaseError extends Error {
  * @throws UnusableReleaseError when the content does not match the released hash; ConfigModelError when it
  * cannot be parsed.
  */
-export function* loadRelease(choice: ReleaseChoice, contentRow: StoredRow | undefined): Steps<LoadedRelease> {
+export function* loadRelease(
+  choice: ReleaseChoice,
+  contentRow: StoredRow | undefined,
+  parser: LastParse = new LastParse(),
+): Steps<LoadedRelease> {
   const { head, gray, isTrial, modRevision } = choice;
   const text =
     head.content ?? (contentRow === undefined ? undefined : decodeRelease(textOf(contentRow.value)).content);
@@ -48,7 +52,7 @@ export function* loadRelease(choice: ReleaseChoice, contentRow: StoredRow | unde
       `the document of release ${head.release} has the checksum ${sha256} instead of ${head.sha256}; release it again`,
     );
   }
-  const { document, warnings } = yield* parseReleasedInSteps(head.format, text);
+  const { document, warnings } = yield* parser.parse(head.format, text);
   return { head, gray, isTrial, modRevision, text, document, warnings, contentRow };
 }
 

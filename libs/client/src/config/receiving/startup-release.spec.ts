@@ -1,7 +1,7 @@
 import { supervisedVariable } from '@conclave/config-model';
-import { firstValueFrom } from 'rxjs';
+import { BehaviorSubject, firstValueFrom } from 'rxjs';
 import { describe, expect, it } from 'vitest';
-import { type ReportLink } from '../../base/shared-report.js';
+import { type JoinedWrapper } from '../../base/shared-report.js';
 import { outcomeOf } from '../../testing/outcome.js';
 import { configClass } from '../model/config-class.js';
 import { internal, type InternalConfigOptions } from '../model/config-options.js';
@@ -28,16 +28,11 @@ async function underWrapper(user: string, options: Partial<InternalConfigOptions
   const view = await firstValueFrom(center.client({ cache: false }).config.document$('env'));
   // The documents reach the command as JSON.
   const startup = JSON.parse(JSON.stringify({ 'shop/env': startupDocuments(view) })) as object;
-  const link = {
-    namespaces: [],
-    decisionMs: 1_000,
-    decisions: () => ({ startup }),
-    onDecision: () => undefined,
-  };
+  const wrapper = { namespaces: [], decisionMs: 1_000, decisions$: new BehaviorSubject({ startup }) };
   const start = () => {
     const all: Partial<InternalConfigOptions> = {
       environment: { [supervisedVariable]: JSON.stringify(supervised), DB_USER: user },
-      [internal]: isLinked ? { link: link as unknown as ReportLink } : {},
+      [internal]: isLinked ? { wrapper: wrapper as unknown as JoinedWrapper } : {},
       ...options,
     };
     const client = center.client(all);

@@ -303,8 +303,8 @@ export class StateCache {
  * such a process prefers a state of its schema, or one that all modules under `conclave run` share, whatever their
  * `--check`. Returns the prefix of that state's ID.
  */
-export function cacheScopeOf({ preloaded, wiring }: ConfigSettings): readonly string[] | undefined {
-  if (wiring.link !== undefined) return ['joined'];
+export function cacheScopeOf({ preloaded, wrapper }: ConfigSettings): readonly string[] | undefined {
+  if (wrapper !== undefined) return ['joined'];
   return preloaded?.schemaId === undefined ? undefined : ['schema', preloaded.schemaId];
 }
 

@@ -3,6 +3,7 @@ import { type Timer } from '../../base/runtime.js';
 import { Stop } from '../../base/stop.js';
 import { type Freshness } from '../../watch/state.js';
 import { extendedNames } from './effective-document.js';
+import { LastParse } from './last-parse.js';
 import { type NamespaceFeed } from './namespace-feed.js';
 import { isTrialRow, type StoredRows } from './release-choice.js';
 import { type LoadedRelease } from './release-content.js';
@@ -11,6 +12,7 @@ import { type NamespaceState } from './release-gate.js';
 /** The watch of a namespace that is requested or extended. Only `NamespaceWatches` changes it. */
 export class NamespaceWatch {
   feed: NamespaceFeed | undefined;
+  readonly parser = new LastParse();
   /** The last state that the gate has shown. */
   live: NamespaceState | undefined;
   /** The release that the application has got from the cache, until the store has a usable state. */

@@ -60,6 +60,27 @@ async function verdictOn(center: FakeCenter, content: string, row = {}): Promise
   return entry === null ? undefined : decodeVerdict(entry.text);
 }
 
+it('applies the release itself, whether or not it has the text of the last candidate', async () => {
+  const { center, client } = await started();
+  const seen: unknown[] = [];
+  client.config
+    .current$('billing')
+    .subscribe(({ release, values }) => seen.push([release, values.get('fee')]));
+  for (const [checked, released] of [
+    [1, 1],
+    [2, 3],
+  ]) {
+    expect(await verdictOn(center, `password: good\nfee: ${checked}`)).toBeDefined();
+    center.publish({ billing: { content: `password: good\nfee: ${released}` } });
+    await center.clock.advance(2_000);
+  }
+  expect(seen).toEqual([
+    ['1', undefined],
+    ['2', 1],
+    ['3', 3],
+  ]);
+});
+
 describe('recorded work', () => {
   async function counting() {
     const counter = new RequestCounter();

@@ -1,7 +1,7 @@
 import { type RestartRules } from '@conclave/config-model';
 import { type ConfigSettings } from '../model/config-options.js';
 
-export type RestartSettings = Pick<ConfigSettings, 'restartOnly' | 'preloaded' | 'wiring'>;
+export type RestartSettings = Pick<ConfigSettings, 'restartOnly' | 'preloaded' | 'wrapper' | 'wiring'>;
 
 /**
  * Describes which keys of a namespace need a restart.
@@ -10,21 +10,19 @@ export type RestartSettings = Pick<ConfigSettings, 'restartOnly' | 'preloaded' |
  * @param stored what other processes of the build have reported.
  */
 export function restartRulesOf(
-  { restartOnly, preloaded, wiring }: RestartSettings,
+  { restartOnly, preloaded, wrapper, wiring }: RestartSettings,
   name: string,
   classPaths: readonly string[],
   stored: RestartRules | undefined,
 ): RestartRules {
-  const { link, isPreload } = wiring;
-  const isLinked = link?.namespaces.includes(name) === true;
-  const command = isLinked ? link.restartRules : wiring.restartRules;
+  const command = (wrapper?.namespaces.includes(name) === true ? wrapper : wiring.command)?.restartRules;
   const paths = [restartOnly, classPaths, command?.paths ?? [], stored?.paths ?? []].flat();
   const variables = preloaded?.namespaces.includes(name) === true ? preloaded.permitted : command?.variables;
   // Only the application's own client knows its live variables.
-  const isLauncher = isPreload === true || wiring.restartRules !== undefined;
+  const isLauncher = wiring.role === 'preload' || wiring.command?.restartRules !== undefined;
   return {
     paths: [...new Set(paths)].sort(),
     variables: variables ?? stored?.variables,
-    liveVariables: isLauncher ? stored?.liveVariables : wiring.liveVariables,
+    liveVariables: isLauncher ? stored?.liveVariables : wiring.liveSource?.names,
   };
 }

@@ -5,7 +5,7 @@ import { durationMs } from '../../base/duration.js';
 import { ClosedError, InvalidArgumentError, UnavailableError } from '../../base/errors.js';
 import { type Clock, type Timer } from '../../base/runtime.js';
 import { type HandlerRecord } from '../serving/change-handler.js';
-import { type ConfigRef } from '../serving/config-ref.js';
+import { changesOf, type ConfigRef } from '../serving/config-ref.js';
 import { type Ticket } from '../serving/namespace-outcomes.js';
 import { type Generation } from './generation.js';
 import { type OpenObject, ResourceBuilder } from './resource-builder.js';
@@ -123,7 +123,8 @@ export class LiveResource<C extends object, T> implements Resource<T> {
 
   /** Builds the first object. Rejects with the error of that build, after closing. */
   async start(): Promise<void> {
-    const onChange = this.ref.changes$.subscribe(({ previous, current }) => {
+    // A resource has its own warning of restart-only keys.
+    const onChange = changesOf(this.ref, []).subscribe(({ previous, current }) => {
       if (!this.differs(previous, current)) return;
       this.tickets = [...this.tickets, this.context.record.open(false)];
       for (const key of this.changedKeys(previous, current)) this.replaced.set(key, previous);

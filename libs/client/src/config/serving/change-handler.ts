@@ -4,7 +4,7 @@ import { type OnConfigWarning } from '../../base/config-warning.js';
 import { type Duration, durationMs } from '../../base/duration.js';
 import { InvalidArgumentError } from '../../base/errors.js';
 import { type Clock, type Timer } from '../../base/runtime.js';
-import { type ConfigChange, type ConfigRef } from './config-ref.js';
+import { changesOf, type ConfigChange, type ConfigRef } from './config-ref.js';
 import { type HandlerResult, type Receiver, type Ticket } from './namespace-outcomes.js';
 import { keysThatDiffer, valuesDiffer } from '../values/converted-values.js';
 import { snapshotOf } from '../../base/snapshot-of.js';
@@ -92,7 +92,7 @@ export class ChangeHandler<C extends object> {
   ) {
     this.times = handlerTimes(options, context.name);
     this.seen = snapshotOf(ref);
-    this.subscription = ref.changes$.subscribe({
+    this.subscription = changesOf(ref, options.keys).subscribe({
       next: (change) => this.onChange(change),
       complete: () => this.preventCalls(),
     });

@@ -26,6 +26,7 @@ import { PlainClassSource } from './plain-class-source.js';
 import { type Consumers } from './consumers.js';
 import { type FallbackViews, sharedFallback, startValue } from './start-value.js';
 import { type StartupValues } from './startup-values.js';
+import { SubscriptionCheck } from './subscription-check.js';
 
 export interface ClassDependencies {
   readonly settings: ConfigSettings | undefined;
@@ -67,7 +68,11 @@ export class ClassRefs {
   /** Hot. Emits when a class has started, or has failed to. */
   readonly starts$: Observable<void> = this.starts.asObservable();
 
-  constructor(private readonly context: ClassDependencies) {}
+  private readonly subscriptionCheck: SubscriptionCheck;
+
+  constructor(private readonly context: ClassDependencies) {
+    this.subscriptionCheck = new SubscriptionCheck(context.startup, context.warn);
+  }
 
   ref<C extends object>(configClass: ConfigClassRef<C>): Promise<LiveConfigRef<C>> {
     const definition = definitionOf(configClass);
@@ -226,6 +231,7 @@ export class ClassRefs {
     const source: RefSource = {
       freshness: () => freshness(reader.freshness(name)),
       effective: (released, isFirst) => startup.effective(name, released, isFirst),
+      subscribed: this.subscriptionCheck.of(name, definition),
     };
     const withStartupValuesOf = (startupView: DocumentView): ConfigValidation<C> => {
       const removePaths = startup.addClass(name, definition);

@@ -13,7 +13,7 @@ import { type RegisteredClass } from '../admitting/admission-state.js';
 import { type ConfigClassDefinition, type ConfigValidation } from '../model/config-class.js';
 import { type ConfigFreshness, type DocumentView } from '../model/document-view.js';
 import { type KnownSecrets } from '../model/known-secrets.js';
-import { fingerprintOfPart, keysThatDiffer, valuesDiffer } from '../values/converted-values.js';
+import { fingerprintOfPart, keysReadBy, keysThatDiffer, valuesDiffer } from '../values/converted-values.js';
 import { isSameFingerprint } from '../values/fingerprint.js';
 import { observedCopy } from '../values/observed-copy.js';
 import { unobserved } from '../../base/snapshot-of.js';
@@ -36,6 +36,8 @@ export interface ConfigRef<C> {
   readonly value: Readonly<C>;
   readonly revision: Revision;
   readonly freshness: ConfigFreshness;
+  /** Emits the current value on subscription, and then each different one. */
+  readonly current$: Observable<Readonly<C>>;
   /**
    * Hot. Emits each change, but not the current value. All refs have the values of a release before any of
    * them emits.
@@ -54,12 +56,23 @@ export interface RefSource {
   freshness(): ConfigFreshness;
   /** The view with the startup values of restart-only paths. */
   effective(view: DocumentView, isFirst?: boolean): DocumentView;
+  /** Is notified of each subscription, with the properties that it follows. Undefined stands for all. */
+  readonly subscribed?: ((view: DocumentView, keys: readonly PropertyKey[] | undefined) => void) | undefined;
+}
+
+/** Like `ref.changes$`, for a subscriber that follows only these properties. Default: all. */
+export function changesOf<C extends object>(
+  ref: ConfigRef<C>,
+  keys?: readonly (keyof C)[],
+): Observable<ConfigChange<C>> {
+  return ref instanceof LiveConfigRef ? (ref as LiveConfigRef<C>).changesFor(keys) : ref.changes$;
 }
 
 /** The ref for one config class. Invariant: `value` was accepted as a whole, and comes from one view. */
 export class LiveConfigRef<C extends object> implements ConfigRef<C>, RegisteredClass {
   private readonly changes = new Subject<ConfigChange<C>>();
   readonly changes$: Observable<ConfigChange<C>>;
+  readonly current$: Observable<Readonly<C>> = this.values(() => undefined);
   /** Like `changes$`, but a subscriber does not keep the process running. */
   readonly unheldChanges$: Observable<ConfigChange<C>> = this.changes.asObservable();
   private readonly rules = new Set<(value: C) => string | undefined>();
@@ -77,7 +90,7 @@ export class LiveConfigRef<C extends object> implements ConfigRef<C>, Registered
   ) {
     this.current = frozenValue(value);
     secrets.rememberValue(definition.name, value, 'applied');
-    this.changes$ = heldWhileSubscribed(surroundings, this.changes.asObservable());
+    this.changes$ = this.changesFor(undefined);
   }
 
   get value(): Readonly<C> {
@@ -101,15 +114,30 @@ export class LiveConfigRef<C extends object> implements ConfigRef<C>, Registered
     return this.source.freshness();
   }
 
-  select<U>(pick: (current: Readonly<C>) => U, equals?: (a: U, b: U) => boolean): Observable<U> {
+  changesFor(keys: readonly (keyof C)[] | undefined): Observable<ConfigChange<C>> {
+    return defer(() => {
+      this.source.subscribed?.(this.view, keys);
+      return heldWhileSubscribed(this.surroundings, this.changes.asObservable());
+    });
+  }
+
+  /** @param keysOf names the properties that the subscriber follows. Undefined stands for all. */
+  private values(
+    keysOf: (value: Readonly<C>) => readonly PropertyKey[] | undefined,
+  ): Observable<Readonly<C>> {
     // `defer` reads the current value at the moment of the subscription.
-    const current$ = defer(() =>
-      this.changes.pipe(
+    return defer(() => {
+      this.source.subscribed?.(this.view, keysOf(this.current));
+      const values$ = this.changes.pipe(
         map((change) => change.current),
         startWith(this.current),
-      ),
-    );
-    const held$ = heldWhileSubscribed(this.surroundings, current$);
+      );
+      return heldWhileSubscribed(this.surroundings, values$);
+    });
+  }
+
+  select<U>(pick: (current: Readonly<C>) => U, equals?: (a: U, b: U) => boolean): Observable<U> {
+    const held$ = this.values((value) => keysReadBy(pick, value));
     if (equals !== undefined) return held$.pipe(map(pick), distinctUntilChanged(equals));
     return held$.pipe(
       map((value) => ({ value, part: pick(value) })),

@@ -88,7 +88,7 @@ export class DocumentStreams {
   private request(namespace: string): string {
     const { reader, declarations } = this.context;
     const name = reader.ask(namespace);
-    declarations.addOpaque(name, reader.settings.wiring.variables);
+    declarations.addOpaque(name, reader.settings.wiring.command?.variables);
     return name;
   }
 

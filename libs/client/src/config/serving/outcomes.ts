@@ -47,6 +47,8 @@ export class Outcomes {
   private readonly changes = new Subject<void>();
   /** Hot. Emits when an outcome may have changed, except by a delivery. */
   readonly changes$: Observable<void> = this.changes.asObservable();
+  /** Set by `conclave run`: what the start of its command waits for, while that is late. */
+  lateStart: () => string | undefined = () => undefined;
   private isHealthy = false;
   private lastRestart: InstanceRow['restart'];
 

@@ -12,6 +12,8 @@ interface Rule {
   readonly covers: (path: string, view: DocumentView) => boolean;
   /** True if the paths become variables, which have no order. */
   readonly isFlat?: true;
+  /** Set if the rule covers variables: the name of a path's variable. */
+  readonly variableOf?: (path: string) => string;
   /** Undefined until the application has received a document. */
   startup: DocumentView | undefined;
   /** The startup values, where they may differ from those of the first document. */
@@ -37,13 +39,13 @@ export interface StartupRead extends Pick<WithheldPath, 'path' | 'origin'> {
 
 /** What only the NestJS integration knows about live variables. */
 export interface LiveVariableUse {
-  /** True if the value that a new process would have without this path is known. */
+  /** True if the value that ConfigService would have in a new process without this path is known. */
   canRemove(path: string): boolean;
   startupReads(name: string, view: DocumentView): readonly StartupRead[];
 }
 
 type Settings = Pick<ConfigSettings, 'env' | 'environment' | 'restartOnly' | 'preloaded'> &
-  Partial<Pick<ConfigSettings, 'wiring'>>;
+  Partial<Pick<ConfigSettings, 'wrapper' | 'wiring'>>;
 
 /**
  * Keeps restart-only paths at their startup values. Namespaces are named `app/namespace`.
@@ -128,6 +130,29 @@ export class StartupValues {
     return this.rulesOf(name).some(({ covers }) => paths.some((each) => covers(each, view)));
   }
 
+  hasVariables(name: string): boolean {
+    return this.rulesOf(name).some(({ variableOf }) => variableOf !== undefined);
+  }
+
+  /**
+   * The variables that must be live for a reader of these paths to get any release. Empty if one of the paths already
+   * follows releases. A path that is declared restart-only is left out, because that is intended.
+   */
+  blockingVariables(name: string, paths: readonly string[], view: DocumentView): readonly string[] {
+    const variables = new Set<string>();
+    for (const path of paths) {
+      const leaves = view.values.has(path) ? [] : pathsOf([view]).filter((each) => isTouched([path], each));
+      for (const leaf of leaves.length > 0 ? leaves : [path]) {
+        const rules = this.rulesOf(name).filter(({ covers }) => covers(leaf, view));
+        if (rules.some(({ variableOf }) => variableOf === undefined)) continue;
+        const variable = rules[0]?.variableOf?.(leaf);
+        if (variable === undefined || this.settings?.wiring?.liveSource?.isLive(leaf) === true) return [];
+        variables.add(variable);
+      }
+    }
+    return [...variables];
+  }
+
   withheld(name: string, view: DocumentView): readonly WithheldPath[] {
     if (this.rulesOf(name).length === 0) return [];
     const plain = this.plain.get(name);
@@ -186,14 +211,16 @@ export class StartupValues {
   }
 
   private initialRules(name: string): Rule[] {
-    const { env, environment = {}, preloaded, restartOnly = [], wiring } = this.settings ?? {};
+    const { env, environment = {}, preloaded, restartOnly = [], wrapper, wiring } = this.settings ?? {};
     const rules: Rule[] = [];
     const isLive: Rule['covers'] = (path, view) =>
-      wiring?.isLive?.(path) === true && (view.values.has(path) || this.live?.canRemove(path) === true);
+      wiring?.liveSource?.isLive(path) === true &&
+      (view.values.has(path) || this.live?.canRemove(path) !== false);
     if (preloaded?.namespaces.includes(name) === true)
       rules.push({
         covers: (path, view) => preloaded.covers(name, path) && !isLive(path, view),
         isFlat: true,
+        variableOf: (path) => preloaded.variableOf(path),
         startup: preloaded.startupView(name),
       });
     const supervised = supervisedIn(environment);
@@ -201,13 +228,14 @@ export class StartupValues {
       rules.push({
         covers: (path, view) => supervised.covers(path) && !isLive(path, view),
         isFlat: true,
+        variableOf: supervised.variableOf,
         startup: this.seeds.get(name),
         isSource: (view) => this.startupView(name) === undefined && supervised.isSource(view.tree),
         startupWith: (first) => {
           const known = this.startupView(name);
           // The first view itself can be withdrawn, if a config class rejects it.
           if (known !== undefined) return identityOf(known) === identityOf(first) ? first : known;
-          const values = wiring?.link?.decisions().fallback?.[name];
+          const values = wrapper?.decisions$.value?.fallback?.[name];
           return values && { ...first, values: new Map(values) as DocumentView['values'] };
         },
       });

@@ -1,4 +1,4 @@
-import { plainPath } from '@conclave/config-model';
+import { plainPath, restartTest } from '@conclave/config-model';
 import { type Observable, Subject } from 'rxjs';
 import { type OnConfigWarning } from '../../base/config-warning.js';
 import { type Telemetry } from '../../base/telemetry.js';
@@ -142,6 +142,7 @@ export class ViewDelivery {
     const view = this.context.reader()?.requested(name)?.accepted;
     if (view === undefined) return;
     const paths = this.withheld(name, view)
+      .filter(({ path }) => !this.isRestartedFor(name, path))
       .map(({ path }) => `'${path}'`)
       .join(', ');
     if (paths === (this.warnedPaths.get(name) ?? '')) return;
@@ -149,6 +150,13 @@ export class ViewDelivery {
     const { namespace } = view;
     const message = `the configuration '${namespace}' has changed ${paths}; this process keeps the startup values until you restart it`;
     if (paths !== '') this.context.warn({ code: 'restart-needed', namespace, message });
+  }
+
+  /** True if `conclave run` restarts this process when the path changes. */
+  private isRestartedFor(name: string, path: string): boolean {
+    const { wrapper, wiring } = this.context.settings ?? {};
+    if (wrapper?.restartsFor === undefined || !wrapper.namespaces.includes(name)) return false;
+    return restartTest(wrapper.restartsFor)(path) && wiring?.liveSource?.isLive(path) !== true;
   }
 }
 

@@ -100,6 +100,14 @@ export function fingerprintOfPart<C extends object>(
   return fingerprintOf(part, { inputs });
 }
 
+/** The keys of the value that `pick` reads. Undefined if they are unknown. */
+export function keysReadBy<C extends object>(
+  pick: (value: C) => unknown,
+  value: C,
+): readonly PropertyKey[] | undefined {
+  return repeated(pick, value).keys;
+}
+
 /** The property can be a getter of the class. */
 function propertyOf<C extends object>(value: C, key: keyof C): Fingerprint {
   try {

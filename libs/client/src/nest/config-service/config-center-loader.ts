@@ -108,8 +108,8 @@ async function loadLayers(
   validate?: (client: ConclaveClient, layers: readonly LiveLayer[]) => Promise<void>,
 ): Promise<readonly LiveLayer[]> {
   // This client must not report, because the application's own client does.
-  const all = await withProcessOptions(withUrlIdentity({ ...connection, report: false }), 'loader');
-  const client = clientOf({ ...all, [internal]: { ...all[internal], isLoader: true } });
+  const all = withProcessOptions(withUrlIdentity({ ...connection, report: false }), 'loader');
+  const client = clientOf({ ...all, [internal]: { ...all[internal], role: 'loader' } });
   const reading = new Subscription();
   try {
     const layers = namespaces.map((namespace) => new LiveLayer(client, namespace, all));

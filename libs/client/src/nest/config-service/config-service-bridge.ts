@@ -95,10 +95,10 @@ export class ConfigServiceBridge implements ServiceHooks {
 
   private other(path: string, rest: readonly unknown[], own: ReadOwn): unknown {
     if (this.isOwnVariable(path)) return own(path, ...rest);
-    const { value: stored, isInList } = this.values.releasedAt(path);
+    const { value: stored, isInList, isLocal } = this.values.releasedAt(path);
     this.startupReads.served(path, stored, rest);
     if (stored === undefined) return own(isInList ? absent : path, ...rest);
-    if (!isInList && this.values.isLocal(path)) return own(path) ?? stored;
+    if (!isInList && isLocal) return own(path) ?? stored;
     // The caller's default is for a missing value, and adds no members to a released object.
     return withOwnValue({ value: writableCopy(this.typed(path, stored)), isInList }, () => own(path));
   }

@@ -6,7 +6,6 @@ import { refsOf } from '../config/load-refs.js';
 import { type ConclaveModuleOptions } from '../module/options.js';
 import { readDocuments } from './live-layer.js';
 import { type LiveValues } from './live-values.js';
-import { liveSource, type LiveSourceOption } from './live-variables.js';
 import { missingNamespaceError } from './missing-namespace.js';
 
 type Classes = readonly ConfigClassRef<object>[];
@@ -14,7 +13,7 @@ type Classes = readonly ConfigClassRef<object>[];
 /** The key of namespaces that ConfigService reads in addition to those of the config classes. */
 export const addedNamespaces = Symbol.for('@conclave/client/nest/added-namespaces');
 
-interface FollowedOptions extends ConclaveModuleOptions, LiveSourceOption {
+interface FollowedOptions extends ConclaveModuleOptions {
   readonly [addedNamespaces]?: readonly string[];
 }
 
@@ -34,7 +33,7 @@ export class FollowedNamespaces {
    */
   async start(classes: Classes): Promise<void> {
     const { values, client, options } = this;
-    const live = options[liveSource]?.namespaces ?? [];
+    const live = values.variables.namespacesOf(client);
     if (options.configService === false) return this.requestOnly(live, classes);
     const named = [...(options.configService?.namespaces ?? options[addedNamespaces] ?? []), ...live];
     const loaded = values.loadedFor(client);

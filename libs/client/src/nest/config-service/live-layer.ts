@@ -17,6 +17,7 @@ const noValues: ConfigTree = {};
  */
 export class LiveLayer {
   private readonly definitions = new Set<ConfigClassDefinition<object>>();
+  private readonly peek: (namespace: string) => DocumentView | undefined;
   private seen: DocumentView | undefined;
   private shown: DocumentValues | undefined;
 
@@ -26,12 +27,12 @@ export class LiveLayer {
     readonly namespace: string,
     private readonly options: Pick<ConclaveModuleOptions, 'environment' | 'moduleValues'>,
     private readonly loaded?: DocumentView,
-  ) {}
+  ) {
+    this.peek = internalsOf(client.config)?.peek ?? ((name) => client.config.current(name));
+  }
 
   get view(): DocumentView | undefined {
-    const { config } = this.client;
-    const peek = internalsOf(config)?.peek ?? ((namespace: string) => config.current(namespace));
-    return peek(this.namespace) ?? this.loaded;
+    return this.peek(this.namespace) ?? this.loaded;
   }
 
   get hasClasses(): boolean {
@@ -68,7 +69,8 @@ export class LiveLayer {
     this.seen = undefined;
   }
 
-  private values(): DocumentValues | undefined {
+  /** Undefined without a document that has keys. The same object until the values can differ. */
+  values(): DocumentValues | undefined {
     const { view } = this;
     if (view === undefined || view.format === 'text') return undefined;
     if (view !== this.seen) this.shown = this.withVariables(view);

@@ -28,7 +28,15 @@ export interface ValueChange {
   readonly newValue: ConfigValue | undefined;
 }
 
+export interface FoundValue extends Released {
+  /** True when the path has its value from a variable of this process. */
+  readonly isLocal: boolean;
+}
+
 type Values = ReadonlyMap<string, ConfigValue>;
+
+/** An application can build paths from the input of its requests. */
+const foundMax = 10_000;
 
 /**
  * The values of the store for ConfigService. They come from several namespaces, in the order in which these
@@ -49,10 +57,11 @@ export class LiveValues {
   private readonly changes = new Subject<ValueChange>();
   private readonly updates = new Subject<void>();
   private readonly subscriptions = new Subscription();
-  /** The tree of each layer when `flat` was computed; undefined before its first document. */
+  /** The tree of each layer at the last update; undefined before its first document. */
   private trees = new Map<LiveLayer, ConfigTree | undefined>();
-  private flat: Values = new Map();
-  private merged: ConfigTree = {};
+  /** The results of {@link releasedAt} for the documents in `foundIn`. An update clears both, so they keep no earlier secret. */
+  private readonly found = new Map<string, FoundValue>();
+  private foundIn: readonly unknown[] = [];
   /** Hot. Emits changes, but not the first values. */
   readonly changes$: Observable<ValueChange> = this.changes.asObservable();
   /** Hot. Emits once whenever values may differ, also for the first ones. */
@@ -68,13 +77,20 @@ export class LiveValues {
     return this.releasedAt(path).value;
   }
 
-  releasedAt(path: string): Released {
-    return releasedIn(this.layers, path);
-  }
-
-  /** True when the path has its value from a variable of this process. */
-  isLocal(path: string): boolean {
-    return this.layers.find((layer) => layer.get(path) !== undefined)?.isLocal(path) === true;
+  /** Applications read on every request, so each path is looked up once in each set of documents. */
+  releasedAt(path: string): FoundValue {
+    const { layers, found } = this;
+    if (layers.some((layer, at) => layer.values() !== this.foundIn[at])) {
+      found.clear();
+      this.foundIn = layers.map((layer) => layer.values());
+    }
+    const known = found.get(path);
+    if (known !== undefined) return known;
+    const isLocal = layers.find((layer) => layer.get(path) !== undefined)?.isLocal(path) === true;
+    const value = { ...releasedIn(layers, path), isLocal };
+    if (found.size >= foundMax) found.clear();
+    found.set(path, value);
+    return value;
   }
 
   /** Config classes fall back to loaded namespaces, but not to their own: a removed key must not return. */
@@ -171,35 +187,44 @@ export class LiveValues {
       ...new Set([...ranked, ...this.followed]),
       ...this.loaded.filter((layer) => !isReplaced(layer)),
     ];
+    // Another order of the layers is no release, so it emits no changes.
     this.trees.clear();
     this.update();
   }
 
   private update(): void {
+    this.found.clear();
+    this.foundIn = [];
     if (!this.hasService) return;
     const known = this.trees;
     this.trees = new Map(this.layers.map((layer) => [layer, layer.view && layer.tree]));
     const changed = this.layers.filter((layer) => known.get(layer) !== this.trees.get(layer));
     if (changed.length === 0) return;
-    const { flat: before, merged: earlier } = this;
-    const tree = (this.merged = mergeNamespaces(this.layers.map((layer) => layer.tree)));
-    this.flat = new Map([...flatten(tree)].map(([path, value]) => [plainPath(path), value]));
-    if (changed.some((layer) => known.get(layer) !== undefined)) {
-      this.emitChanges(before, this.flat);
-      for (const path of reorderedPaths(earlier, tree)) {
-        const escaped = path.replaceAll('\\', '\\\\');
-        this.changes.next({ path, oldValue: valueAt(earlier, escaped), newValue: valueAt(tree, escaped) });
-      }
-    }
+    // Comparing large documents is expensive, and few applications subscribe to `changes$`.
+    if (this.changes.observed && changed.some((layer) => known.get(layer) !== undefined))
+      this.emitChanges(mergedTrees(known), mergedTrees(this.trees));
     this.updates.next();
   }
 
-  private emitChanges(before: Values, after: Values): void {
+  private emitChanges(earlier: ConfigTree, tree: ConfigTree): void {
+    const [before, after] = [valuesOf(earlier), valuesOf(tree)];
     for (const path of new Set([...before.keys(), ...after.keys()])) {
       const [oldValue, newValue] = [before.get(path), after.get(path)];
       if (!sameValue(oldValue ?? null, newValue ?? null)) this.changes.next({ path, oldValue, newValue });
     }
+    for (const path of reorderedPaths(earlier, tree)) {
+      const escaped = path.replaceAll('\\', '\\\\');
+      this.changes.next({ path, oldValue: valueAt(earlier, escaped), newValue: valueAt(tree, escaped) });
+    }
   }
+}
+
+function mergedTrees(trees: ReadonlyMap<LiveLayer, ConfigTree | undefined>): ConfigTree {
+  return mergeNamespaces([...trees.values()].map((tree) => tree ?? {}));
+}
+
+function valuesOf(tree: ConfigTree): Values {
+  return new Map([...flatten(tree)].map(([path, value]) => [plainPath(path), value]));
 }
 
 function releasedIn(layers: readonly LiveLayer[], path: string): Released {

@@ -110,7 +110,10 @@ async function preload(center: FakeCenter, setup: Setup, logs: LogLines): Promis
     abandoned() {},
     close() {},
   });
-  const own = center.client({ report: true, [internal]: { preloaded } } as Partial<InternalConfigOptions>);
+  const own = center.client({
+    report: true,
+    [internal]: { preloaded, role: 'preload' },
+  } as Partial<InternalConfigOptions>);
   await variables.apply(await firstDocuments(own, plan));
   setPreloaded(preloaded);
   return preloaded;
@@ -129,6 +132,7 @@ async function start(setup: Setup = {}) {
   const clientFactory = (all: Partial<InternalConfigOptions>) =>
     center.client({
       ...all,
+      environment: process.env,
       report: true,
       [internal]: { ...all[internal], preloaded },
     } as InternalConfigOptions);
@@ -262,10 +266,10 @@ describe('a live variable', () => {
   });
 
   it('also keeps its type when it is live because it is no longer preloaded', async () => {
-    const { publish, values, logs } = await start({ permitted: names.slice(1), liveVariables: ['TYPO'] });
+    const { publish, values, center } = await start({ permitted: names.slice(1), liveVariables: ['TYPO'] });
     await publish({ MAINTENANCE: 'true' });
     expect(values()[0]).toBe(true);
-    expect(logs.has('liveVariables has TYPO')).toBe(true);
+    expect(center.warnings[0]?.message).toContain('liveVariables has TYPO');
   });
 });
 

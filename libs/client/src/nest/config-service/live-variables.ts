@@ -1,24 +1,17 @@
 import { convertScalar } from '@conclave/config-model';
 import { type ConclaveClient } from '../../client.js';
-import { shownName } from '../../config/model/config-options.js';
+import { type ConfigOptions, shownName } from '../../config/model/config-options.js';
 import { type ConfigValidator } from '../../config/model/config-validator.js';
 import { internalsOf } from '../../config/config-internals.js';
 import { type ConfigClassRef, definitionOf } from '../../config/model/config-class.js';
 import { currentPreloaded } from '../../config/model/preloaded.js';
+import { liveSourceOf } from '../../live-variables.js';
 import { isReleased } from '../../process/marks.js';
 import { type OwnVariables } from './own-variables.js';
 import { ReleasedVariables } from './released-variables.js';
 import { type Fallback } from './removed-variables.js';
 import { type ConfigServiceLike, ownReader, type ReadOwn } from './service-hooks.js';
 import { VariableReaders } from './variable-readers.js';
-import { type VariableSource } from './variable-source.js';
-
-export const liveSource = Symbol('source of live variables');
-
-export interface LiveSourceOption {
-  readonly liveVariables?: readonly string[];
-  readonly [liveSource]?: VariableSource;
-}
 
 /** The variables that ConfigService reads from the current release, converted as the application's schema does. */
 export class LiveVariables {
@@ -28,6 +21,7 @@ export class LiveVariables {
   /** Undefined until ConclaveModule has found the ConfigService. */
   ownVariables: OwnVariables | undefined;
   private readonly followed = new Map<string, ReleasedVariables>();
+  private readonly byClient = new Map<ConclaveClient, ReleasedVariables>();
   private readonly fallbacks = new Map<string, Fallback | undefined>();
   /** The variables that the schema is known to convert. Their type can depend on the value, as for a number or null. */
   private readonly typedBySchema = new Set<string>();
@@ -38,13 +32,15 @@ export class LiveVariables {
   }
 
   /** The client then rejects a release with a value that cannot have its variable's type. */
-  follow(
-    client: ConclaveClient,
-    { liveVariables: names = [], [liveSource]: source }: LiveSourceOption,
-  ): void {
+  follow(client: ConclaveClient, { liveVariables = [] }: Pick<ConfigOptions, 'liveVariables'>): void {
     const { identity } = client.config;
-    if (source === undefined || identity === undefined) return;
-    const released = new ReleasedVariables(client, source, names);
+    if (identity === undefined) return;
+    // A `clientFactory` does not have to pass the option on.
+    const source = internalsOf(client.config)?.liveSource ?? liveSourceOf({ ...identity, liveVariables });
+    if (source === undefined) return;
+    const { names } = source;
+    const released = new ReleasedVariables(client, source);
+    this.byClient.set(client, released);
     for (const name of names) this.followed.set(name, released);
     const validate: ConfigValidator = async (documents, context) => {
       // The preload would otherwise forget the conversions of the current values after many candidates.
@@ -66,6 +62,11 @@ export class LiveVariables {
       canRemove: (path) => this.fallbackOf(source.variableOf(path)) !== undefined,
       startupReads: (name, view) => released.startupReads(name, view, this.readers),
     });
+  }
+
+  /** The namespaces that the live variables of a client come from, as `app/namespace`. */
+  namespacesOf(client: ConclaveClient): readonly string[] {
+    return this.byClient.get(client)?.source.namespaces ?? [];
   }
 
   has(name: string): boolean {
@@ -99,8 +100,7 @@ export class LiveVariables {
     configClass: ConfigClassRef<object>,
     keys?: readonly string[],
   ): readonly string[] {
-    const released = [...this.followed.values()].find((each) => each.client === client);
-    return released?.ofClass(definitionOf(configClass), keys) ?? [];
+    return this.byClient.get(client)?.ofClass(definitionOf(configClass), keys) ?? [];
   }
 
   private fallbackOf(name: string): Fallback | undefined {

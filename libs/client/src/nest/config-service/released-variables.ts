@@ -3,11 +3,11 @@ import { type ConclaveClient } from '../../client.js';
 import { type ConfigClassDefinition } from '../../config/model/config-class.js';
 import { namespaceName } from '../../config/model/config-options.js';
 import { type DocumentView } from '../../config/model/document-view.js';
+import { type LiveSource } from '../../config/model/variable-source.js';
 import { isTouched } from '../../config/serving/environment-layer.js';
 import { type StartupRead } from '../../config/serving/startup-values.js';
 import { variableText } from '../../process/process-plan.js';
 import { type VariableReaders } from './variable-readers.js';
-import { type VariableSource } from './variable-source.js';
 
 type FindView = (name: string) => DocumentView | undefined;
 
@@ -26,8 +26,7 @@ export class ReleasedVariables {
 
   constructor(
     readonly client: ConclaveClient,
-    private readonly source: VariableSource,
-    private readonly names: readonly string[],
+    readonly source: LiveSource,
   ) {}
 
   get hasArrived(): boolean {
@@ -45,7 +44,7 @@ export class ReleasedVariables {
 
   /** The variables of a view that the application has read during startup. */
   startupReads(name: string, view: DocumentView, readers: VariableReaders): readonly StartupRead[] {
-    return this.names.flatMap((variable) => {
+    return this.source.names.flatMap((variable) => {
       const reads = readers.of(variable);
       if (reads.length === 0) return [];
       const found = this.find(variable, (each) => (each === name ? view : this.current(each)));
@@ -72,8 +71,8 @@ export class ReleasedVariables {
     const paths = (isDeclared ? keys : properties && Object.keys(properties))?.map(
       (key) => properties?.[key]?.path ?? key,
     );
-    if (paths === undefined) return this.names;
-    return this.names.filter(
+    if (paths === undefined) return this.source.names;
+    return this.source.names.filter(
       (name) =>
         paths.some((path) => this.source.variableOf(path) === name) ||
         isTouched(paths.map(plainPath), this.find(name)?.path ?? name),

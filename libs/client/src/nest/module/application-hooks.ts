@@ -9,7 +9,7 @@ import { type LazyModuleLoader, type ModuleRef, type ModulesContainer } from '@n
 import { ClosedError } from '../../base/errors.js';
 import { checkPrivateParts, requirePrivateParts } from '../../base/private-parts.js';
 import { type Timer } from '../../base/runtime.js';
-import { reportsOfProcess } from '../../config/reporting/report-group.js';
+import { stopApplications } from '../../instance/process-instances.js';
 import { observeStopSignals } from '../../process/stop-signals.js';
 import { type ConclaveMetrics } from '../metrics/conclave-metrics.js';
 import { type Application, applicationOf } from '../shutdown/application.js';
@@ -199,7 +199,7 @@ export class ApplicationHooks
     setRunning(this.connections);
     const stopObserving = observeStopSignals(() => {
       lifecycle.application.stop();
-      for (const report of reportsOfProcess()) report.stop();
+      stopApplications();
     });
     lifecycle.application.on('stopping', () => {
       stopObserving();

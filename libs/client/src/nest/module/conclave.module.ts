@@ -63,7 +63,7 @@ export class ConclaveModule {
    * import { Module } from '@nestjs/common';
    *
    * @Module({
-   *   imports: [ConclaveModule.forRoot({ endpoints: ['127.0.0.1:2379'], app: 'shop', env: 'prod', scope: 'app' })],
+   *   imports: [ConclaveModule.forRoot()],
    * })
    * export class AppModule {}
    * ```

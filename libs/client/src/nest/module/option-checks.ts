@@ -15,8 +15,6 @@ export const moduleNames = namesOf<ConclaveModuleOptions>()({
   scopes: { locks: { '*': migrationNames }, elections: { '*': migrationNames } },
   configService: { namespaces: true },
   metrics: { registry: true },
-  liveVariables: true,
-  localCoordination: true,
   clientFactory: true,
 });
 

@@ -41,16 +41,6 @@ export interface ConclaveModuleOptions extends Omit<ClientOptions, 'config'>, Pa
   readonly configService?: ConfigServiceOptions | false;
   /** Registers application and client metrics with prom-client. Default: false. */
   readonly metrics?: MetricsOptions | boolean;
-  /**
-   * Variables that follow releases in `ConfigService` and config classes, with the type that your schema has given
-   * them. `process.env` keeps their startup values. Default: none.
-   */
-  readonly liveVariables?: readonly string[];
-  /**
-   * Locks, elections and schedules of an application that has started without a URL. With `memory`, they work within
-   * this process, which therefore always leads. Default: `fail`.
-   */
-  readonly localCoordination?: 'fail' | 'memory';
   /** Creates the client, for tests. Default: `createClient`. */
   readonly clientFactory?: (options: ConclaveModuleOptions) => ConclaveClient;
 }

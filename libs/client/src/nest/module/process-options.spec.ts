@@ -3,7 +3,7 @@ import { ConfigModule, ConfigService } from '@nestjs/config';
 import { ScheduleModule } from '@nestjs/schedule';
 import { Test, type TestingModule } from '@nestjs/testing';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { type ConclaveClient, createClient } from '../../client.js';
+import { assembleClient, type ConclaveClient, createClient } from '../../client.js';
 import { configClass } from '../../config/model/config-class.js';
 import { type ConfigRef } from '../../config/serving/config-ref.js';
 import { FakeCenter } from '../../config/testing/fake-center.js';
@@ -18,7 +18,6 @@ import { LeaderCron } from '../schedules/leader-cron.js';
 import { ConclaveModule } from './conclave.module.js';
 import { type ConclaveModuleOptions } from './options.js';
 import { withProcessOptions } from './process-options.js';
-import { clientOptionsOf } from './started-client.js';
 import { getConclaveToken, getConfigToken } from './tokens.js';
 
 const url = 'conclave://127.0.0.1:1?app=shop&env=dev&vars=DB_HOST';
@@ -109,7 +108,8 @@ describe('a test with the real URL', () => {
     ignoreUrl(process.env);
     const module = await start(appModule({ start: { mode: 'require-live' } }));
     await expect(mutexOf(module).acquire()).rejects.toThrow('a test ignores CONCLAVE_URL');
-    expect(() => createClient()).toThrow('a test ignores CONCLAVE_URL');
+    await using client = createClient({ onWarning: () => undefined });
+    await expect(client.locks.mutex('a').acquire()).rejects.toThrow('a test ignores CONCLAVE_URL');
     vi.stubEnv('CONCLAVE_URL', 'conclave://127.0.0.1:2');
     await createClient().close();
   });
@@ -120,22 +120,25 @@ describe('a test with the real URL', () => {
     onTestFinished(() => void (process.argv = argv));
     vi.stubEnv('VITEST', undefined).stubEnv('NODE_ENV', 'test');
     await expect(start(appModule({}))).rejects.toThrow(/CONCLAVE_PRELOAD=on.*CONCLAVE_PRELOAD=off/);
+    expect(() => createClient()).toThrow(/CONCLAVE_PRELOAD=on.*CONCLAVE_PRELOAD=off/);
     vi.stubEnv('CONCLAVE_PRELOAD', 'off');
     await expect(mutexOf(await start(appModule({}))).acquire()).rejects.toThrow(
       'a test ignores CONCLAVE_URL',
     );
     vi.stubEnv('CONCLAVE_PRELOAD', 'on');
-    expect((await withProcessOptions({}, 'connection')).endpoints).toBeUndefined();
+    expect(withProcessOptions({}, 'connection').endpoints).toBeUndefined();
   });
 
   it('prefers its variables to the release if it connects', async () => {
     vi.stubEnv('CONCLAVE_PRELOAD', 'on');
     vi.stubEnv('DB_NAME', 'test').stubEnv('DB_HOST', 'localhost').stubEnv('USER', 'me');
     const codes: string[] = [];
-    const given: ConclaveModuleOptions = { app: 'shop', onWarning: ({ code }) => codes.push(code) };
     const center = new FakeCenter();
     center.publish({ env: { content: 'DB_NAME: real\ndb: { host: real }\nuser: real\nGREETING: released' } });
-    const client = center.client(clientOptionsOf(await withProcessOptions(given, 'connection')).config);
+    const client = assembleClient(
+      { clock: center.clock, config: { cache: false }, onWarning: ({ code }) => codes.push(code) },
+      () => ({ store: center.store, network: center.world.connection.network() }),
+    );
     onTestFinished(() => client.close());
     expect((await client.config.ref(Settings)).value).toEqual({ greeting: 'released', name: 'test' });
     expect(client.config.current('env')?.tree).toMatchObject({ db: { host: 'localhost' }, user: 'real' });

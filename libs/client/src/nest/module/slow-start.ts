@@ -1,31 +1,30 @@
 import { type ApplicationPhase, stepsOf } from '../../base/application-phase.js';
 import { type Clock, type Timer } from '../../base/runtime.js';
+import { warnOfSlowStart } from '../../base/slow-start.js';
 import { type Connections } from './connections.js';
 import { type Lifecycle } from './lifecycle.js';
 import { logger } from './logger.js';
 
 const missingInitMs = 5_000;
-const slowStartMs = 60_000;
-const remedies: Readonly<Record<Lifecycle['awaits'], string>> = {
+const remedies: Readonly<Partial<Record<Lifecycle['awaits'], string>>> = {
   start:
     'call app.init() if main.ts does not call app.listen(), import ConclaveModule.forRoot() outside lazy modules, or look for a factory or hook that never returns',
   bootstrap:
     'if an onApplicationBootstrap hook never returns, do not await its work, or call client.markUp() in it',
-  markUp: "call client.markUp(), because start.up is 'manual'",
 };
 
 /**
- * An application that serves requests but never becomes up would otherwise lose its jobs in silence. Call it before any
- * hook, because Nest calls none in an application that only starts its microservices.
+ * Call it before any hook, because Nest calls none in an application that only starts its microservices.
+ *
+ * @param client the phase of a client, because only that is closed after a failed start.
  */
 export function watchForSlowStart(clock: Clock, lifecycle: Lifecycle, client: ApplicationPhase): void {
-  const timer = clock.setTimer(slowStartMs, () => {
-    logger.warn(
-      `the application is still starting after ${slowStartMs / 1_000} s, so its jobs, change handlers and health checks have not begun; ${remedies[lifecycle.awaits]}`,
-    );
-  });
-  // After a failed start, only the client is closed.
-  for (const phase of ['up', 'stopping'] as const) client.on(phase, () => timer.cancel());
+  warnOfSlowStart(
+    client,
+    clock,
+    ({ message }) => logger.warn(message),
+    () => remedies[lifecycle.awaits],
+  );
 }
 
 /**

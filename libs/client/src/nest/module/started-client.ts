@@ -13,7 +13,6 @@ import { configNames } from '../../option-names.js';
 import { thisProcess } from '../../process/this-process.js';
 import { connectionUrlOf, scopeOptionOf } from '../../url-options.js';
 import { FollowedNamespaces } from '../config-service/followed-namespaces.js';
-import { liveSource } from '../config-service/live-variables.js';
 import { meteredTelemetry } from '../metrics/metrics-options.js';
 import { watchForSlowStart } from './slow-start.js';
 import { type Connections } from './connections.js';
@@ -62,7 +61,7 @@ async function start(
     moduleValues: given.moduleValues ?? ((path) => connections.configs.applicationValue(path)),
   };
   checkModuleOptions(withUrlIdentity(completed));
-  const options = await withProcessOptions(withUrlIdentity(completed), 'connection');
+  const options = withProcessOptions(withUrlIdentity(completed), 'connection');
   const client = clientOf(options);
   connections.add(options.name ?? defaultConnection, client, options);
   const phase = stepsOf(client)?.phase;
@@ -72,7 +71,6 @@ async function start(
   }
   if (connections.all().length === 1)
     watchForSlowStart(clockOf(options), connections.lifecycle, phase ?? connections.lifecycle.application);
-  connections.lifecycle.onUp(() => options[internal]?.link?.start());
   if (options.start?.mode === 'require-live') await reached(client, options, connections);
   try {
     connections.beginStart(options.name);
@@ -90,7 +88,10 @@ async function start(
 
 /** @throws InvalidArgumentError for options that cannot work. */
 export function clientOf(options: ProcessOptions): ConclaveClient {
-  const wired = { ...options, [internal]: { ...options[internal], process: thisProcess() } };
+  const wired: ProcessOptions = {
+    ...options,
+    [internal]: { role: 'module', ...options[internal], process: thisProcess() },
+  };
   return options.clientFactory?.(options) ?? assembleClient(clientOptionsOf(wired), options[connector]);
 }
 
@@ -123,10 +124,7 @@ export function clientOptionsOf(
     elections: _elections,
     scopes: _scopes,
     metrics: _metrics,
-    localCoordination: _localCoordination,
-    liveVariables: _liveVariables,
     [connector]: _connector,
-    [liveSource]: _liveSource,
     [internal]: wiring,
     ...rest
   }: ProcessOptions = withUrlIdentity(options);
@@ -134,6 +132,7 @@ export function clientOptionsOf(
   const {
     appKey,
     secretKeys,
+    liveVariables,
     restartOnly,
     restartsApplication,
     reportLocalValues,
@@ -164,6 +163,7 @@ export function clientOptionsOf(
     build,
     appKey,
     secretKeys,
+    liveVariables,
     restartOnly,
     restartsApplication,
   });

@@ -1,10 +1,16 @@
+import { createRequire } from 'node:module';
 import { type DynamicModule, type Provider } from '@nestjs/common';
 import { ScheduleModule, SchedulerRegistry } from '@nestjs/schedule';
 import { type TestingModule } from '@nestjs/testing';
-import { CronJob } from 'cron';
+import type * as Cron from 'cron';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { NestWorld } from '../methods/testing/nest-world.js';
 import { LeaderCron } from './leader-cron.js';
+
+// The scheduler has its own version of this package.
+const schedulerFile = createRequire(import.meta.url).resolve('@nestjs/schedule');
+const { CronJob } = createRequire(schedulerFile)('cron') as typeof Cron;
+type CronJob = Cron.CronJob;
 
 class Report {
   runs = 0;

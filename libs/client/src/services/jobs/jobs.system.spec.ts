@@ -657,7 +657,7 @@ describe('a job', () => {
     [{ schedule: { expression: '* * * * *', timeZone: 'Mars/Olympus' } }, /time zone such as/],
     [{ schedule: { expression: '0 0 30 2 *' } }, /is invalid/],
     [{ schedule: '* * * * *' }, /must be an object/],
-    [{ parser: undefined }, /CronTime of the package cron/],
+    [{ parser: 'cron' }, /CronTime of the package cron/],
     [{ catchUp: '10s' }, /not longer than the ttl/],
   ] as const)('rejects %j', async ([options, message]) => {
     await expect(start(options as never)).rejects.toThrow(message);

@@ -1,6 +1,7 @@
 import { type JobRecord, type JobSchedule } from '@conclave/config-model';
 import { InvalidArgumentError } from '../../base/errors.js';
 import { dateAt } from '../../base/runtime.js';
+import { defaultParser } from './default-parser.js';
 import { type FollowedClass, type JobConfiguration } from './job-context.js';
 import { machineZone, missingZoneOf } from './time-zones.js';
 import { type CronParser, Timetable } from './timetable.js';
@@ -33,11 +34,11 @@ export interface ScheduleSource {
 export function sourceOf<C>(
   name: string,
   {
-    parser,
+    parser = defaultParser(),
     schedule,
     config,
   }: {
-    readonly parser: CronParser;
+    readonly parser?: CronParser | undefined;
     readonly schedule: CronSchedule | ((config: C) => CronSchedule);
     readonly config?: { readonly value: C };
   },
@@ -45,7 +46,7 @@ export function sourceOf<C>(
 ): ScheduleSource {
   if (typeof parser !== 'function')
     throw new InvalidArgumentError(
-      `job '${name}': pass the option parser, which is CronTime of the package cron`,
+      `job '${name}': the option parser must be CronTime of the package cron; omit it to use the built-in one`,
     );
   if (typeof schedule === 'function' && config !== undefined)
     return configuredSource(name, parser, { config, schedule }, configuration);

@@ -16,8 +16,8 @@ import { type CronParser } from './timetable.js';
 
 /** The options of `client.schedules.job`. */
 export interface JobOptions<C = unknown> extends MigrationOptions {
-  /** `CronTime` of the package cron, which the application installs. */
-  readonly parser: CronParser;
+  /** `CronTime` of the package cron, if you need a certain version of it. Default: the SDK's own copy. */
+  readonly parser?: CronParser;
   /** When the job runs. With `config`, a function of its value; a release for which it is invalid is rejected. */
   readonly schedule: CronSchedule | ((config: C) => CronSchedule);
   /** The result of `client.config.ref`. All instances follow the schedule of the current release. Default: none. */

@@ -8,10 +8,9 @@ import { defaultConnection } from '../../nest/module/tokens.js';
 import { applicationOf } from '../../nest/shutdown/application.js';
 import { closesWithDrain } from '../../nest/shutdown/shutdown-times.js';
 import { type FakeConclave, fakeConclave } from '../fake-conclave.js';
-import { warnOfStartupVariables } from './startup-variables.js';
-import { attachCronRunner, publisherOf, TestConclave } from './test-conclave.js';
-import { type TestValues } from './test-documents.js';
-import { type PublishBase } from './test-publisher.js';
+import { warnOfStartupVariables } from '../startup-variables.js';
+import { attachCronRunner, attachPublishListener, publishFor, TestConclave } from './test-conclave.js';
+import { type TestValues } from '../test-documents.js';
 
 export interface TestConclaveOptions {
   /** The initial configuration, keyed by namespace (or `app/namespace` for another app) and dotted path. */
@@ -68,13 +67,12 @@ export class TestConclaveModule {
       fake = fakeConclave(),
     } = options;
     const control = new TestConclave(fake, app, env);
-    const publisher = publisherOf(control);
-    let base: PublishBase = 'empty';
+    let base: 'empty' | 'last-release' = 'empty';
     const replacement: Replacement = async (own) => {
-      if (Object.keys(config).length > 0) await publisher.publish(config, base);
+      if (Object.keys(config).length > 0) await publishFor(control, config, base);
       // A loader that starts later must not undo what the test has published.
       base = 'last-release';
-      publisher.listener = warnOfStartupVariables(own, { app, env });
+      attachPublishListener(control, warnOfStartupVariables(own, { app, env }));
       const { migrateFrom: _migrateFrom, ...kept } = own;
       const scope = options.scope ?? own.scope ?? 'global';
       return {

@@ -1,7 +1,10 @@
 import { InvalidArgumentError } from '../../base/errors.js';
+import { namespaceName } from '../../config/model/config-options.js';
 import { type FakeConclave } from '../fake-conclave.js';
-import { type TestValues } from './test-documents.js';
-import { TestPublisher } from './test-publisher.js';
+import { type InternalPublishOptions, moduleTarget } from '../fake-releases.js';
+import { type PublishListener } from '../startup-variables.js';
+import { type TestValues } from '../test-documents.js';
+import { type PublishTarget } from '../test-publisher.js';
 
 type CronRunner = (job: string) => Promise<unknown>;
 
@@ -12,13 +15,27 @@ export function attachCronRunner(control: TestConclave, runner: CronRunner): voi
   cronRunners.set(control, runner);
 }
 
-const publishers = new WeakMap<TestConclave, TestPublisher>();
+const listeners = new WeakMap<TestConclave, PublishListener>();
 
-/** Like the runner, the publisher stays out of the public API. */
-export function publisherOf(control: TestConclave): TestPublisher {
-  const publisher = publishers.get(control) ?? new TestPublisher(control.fake, control.app, control.env);
-  publishers.set(control, publisher);
-  return publisher;
+/** Like the runner, the listener stays out of the public API. */
+export function attachPublishListener(control: TestConclave, listener: PublishListener): void {
+  listeners.set(control, listener);
+}
+
+/** Publishes to the app and the environment of a test module, whichever other clients its fake has. */
+export async function publishFor(
+  control: TestConclave,
+  changes: Readonly<Record<string, TestValues>>,
+  base: Required<PublishTarget>['base'],
+): Promise<void> {
+  const named = Object.entries(changes).map(
+    ([name, values]) => [namespaceName(control, name), values] as const,
+  );
+  const options: InternalPublishOptions = {
+    env: control.env,
+    [moduleTarget]: { base, listener: listeners.get(control) },
+  };
+  await control.fake.publishAll(Object.fromEntries(named), options);
 }
 
 /** Lets a test control the store of its application: `module.get(TestConclave)`. */
@@ -43,7 +60,7 @@ export class TestConclave {
 
   /** Publishes several namespaces in one release. */
   async publishAll(changes: Readonly<Record<string, TestValues>>): Promise<void> {
-    await publisherOf(this).publish(changes, 'last-release');
+    await publishFor(this, changes, 'last-release');
   }
 
   /**

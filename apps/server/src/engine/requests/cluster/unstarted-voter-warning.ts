@@ -41,7 +41,7 @@ export class UnstartedVoterWarning {
       logger.warn(
         `no quorum: voter ${ID.toString(16)} (${peerURLs.join(', ')}) was added but never started; ` +
           `start it with --initial-cluster-state=existing; ${alternative}; ` +
-          'see "Recover from quorum loss" in the troubleshooting guide',
+          'see "Recover from quorum loss" in the manual',
       );
     }
   }

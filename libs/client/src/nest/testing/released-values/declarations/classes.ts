@@ -1,5 +1,6 @@
 import { Type } from 'class-transformer';
 import {
+  getMetadataStorage,
   IsBoolean,
   IsIn,
   IsInt,
@@ -42,6 +43,14 @@ const validators: Readonly<Partial<Record<Kind, PropertyDecorator>>> = {
   list: IsString({ each: true }),
   secret: IsString(),
 };
+
+const generated: Class[] = [];
+
+/** class-validator keeps every class and searches them all, which would slow down every later scenario. */
+export function forgetGeneratedClasses(): void {
+  const rulesByClass = Reflect.get(getMetadataStorage(), 'validationMetadatas') as Map<Class, unknown>;
+  for (const each of generated.splice(0)) rulesByClass.delete(each);
+}
 
 /** Declares the generated class as a compiler would. */
 export function settingsClass({ properties, hasMetadata, hasAsynchronousValidator }: Declarations): Class {
@@ -121,5 +130,6 @@ function classOf(members: readonly Member[], hasMetadata: boolean): Class {
     if (hasMetadata) Reflect.defineMetadata('design:type', annotation, Generated.prototype, name);
     for (const decorate of decorators) decorate(Generated.prototype, name);
   }
+  generated.push(Generated);
   return Generated;
 }

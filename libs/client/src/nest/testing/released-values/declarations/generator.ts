@@ -40,7 +40,8 @@ const invalid: Readonly<Record<Kind, readonly unknown[]>> = {
 /** The same seed always gives the same scenario. */
 export function generateScenario(seed: number): Scenario {
   const draws = new Draws(seed);
-  const properties = ['a', 'b', 'c', 'd']
+  // A secret's name is known to the whole process, so no other spec may use these as keys.
+  const properties = ['generatedA', 'generatedB', 'generatedC', 'generatedD']
     .slice(0, draws.pick([1, 2, 3, 4]))
     .map((name) => property(draws, name));
   const declarations = {

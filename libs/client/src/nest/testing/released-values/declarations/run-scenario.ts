@@ -4,7 +4,7 @@ import { FakeCenter } from '../../../../config/testing/fake-center.js';
 import { isConclaveError } from '../../../../index.js';
 import { finish } from '../virtual-time.js';
 import { Application, ownValues, plainKey } from './application.js';
-import { namespace } from './classes.js';
+import { forgetGeneratedClasses, namespace } from './classes.js';
 import { storedValues } from './documents.js';
 import { Model } from './model.js';
 import { type Declarations, type Release, type Scenario, secretText, type Start } from './scenario.js';
@@ -25,6 +25,7 @@ export async function runScenario({ declarations, steps }: Scenario): Promise<re
     return [];
   } finally {
     await run.stop();
+    forgetGeneratedClasses();
   }
 }
 

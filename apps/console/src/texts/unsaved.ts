@@ -1,0 +1,73 @@
+/** Texts for input that is not in the draft yet. */
+export const unsavedEn = {
+  saveStatus: 'Save status',
+  saveStatus_saved: 'Saved',
+  saveStatus_saving: 'Saving…',
+  saveStatus_unsaved: 'Not saved',
+  unsavedTitle: 'Unsaved edits',
+  unsavedElsewhere: 'Your edits in these places are not saved. Only this browser tab has them:',
+  unsavedPlace: '{{app}} / {{namespace}} in {{env}}, {{view}} tab',
+  unsavedCopy: 'These edits cannot be saved here now. Copy what you need before you discard them.',
+  unsavedDiscardAll: 'Discard my edits',
+  unsavedLogOut: 'Discard them and log out',
+  rejectedEdits_one: '{{count, number}} edit needs your choice',
+  rejectedEdits_other: '{{count, number}} edits need your choice',
+  rejectedChanged: 'It changed while you were editing.',
+  rejectedSaveMine: 'Save mine',
+  rejectedDiscard: 'Discard my edit',
+  textDiscard: 'Discard my text',
+  textCompeting: 'The draft changed while you were typing',
+  'textCompeting_both-changed':
+    'You both changed {{paths}}. Choose which values to keep. All other changes are merged.',
+  'textCompeting_own-syntax':
+    'Your text has a syntax error. Correct it, and both versions are merged. Or choose one to replace the other.',
+  'textCompeting_their-syntax':
+    'The other version has a syntax error. Your text is kept here, and is merged once that error is corrected. Or choose one version to replace the other.',
+  textCompeting_unmergeable: 'The two versions cannot be merged. Choose one to replace the other.',
+  textCompetingDiff: 'theirs (-) and yours (+)',
+  lineBreakHint: 'Enter saves. Shift+Enter adds a line.',
+  newKeyMalformed:
+    'The key was not added. The names between its dots cannot be empty, or begin or end with a space. A backslash must be followed by a dot or a backslash. Correct the key, or write it in the Text tab.',
+  newKeyReplaces: 'This key would replace {{paths}}.',
+  newKeyReplace: 'Replace',
+  invalidDraft: 'The saved draft is invalid:',
+  invalidDraftTable: 'The table shows the current release until the syntax error in the draft is corrected.',
+  invalidDraftLock: 'Correct the syntax error in the Text tab first.',
+  invalidDraftOpen: 'Open the Text tab',
+} as const;
+
+export const unsavedZh: Readonly<Record<keyof typeof unsavedEn, string>> = {
+  saveStatus: '保存状态',
+  saveStatus_saved: '已保存',
+  saveStatus_saving: '正在保存…',
+  saveStatus_unsaved: '未保存',
+  unsavedTitle: '未保存的修改',
+  unsavedElsewhere: '你在以下位置的修改尚未保存，只存在于此浏览器标签页中：',
+  unsavedPlace: '{{env}} 环境的 {{app}} / {{namespace}}，“{{view}}”页',
+  unsavedCopy: '这些修改目前无法保存到此处。放弃之前，请先复制需要的内容。',
+  unsavedDiscardAll: '放弃我的全部修改',
+  unsavedLogOut: '放弃修改并退出登录',
+  rejectedEdits_one: '{{count, number}} 处修改需要你做出选择',
+  rejectedEdits_other: '{{count, number}} 处修改需要你做出选择',
+  rejectedChanged: '在你编辑期间，它已被修改。',
+  rejectedSaveMine: '保存我的修改',
+  rejectedDiscard: '放弃此修改',
+  textDiscard: '放弃我的文本',
+  textCompeting: '在你输入期间，草稿已被修改',
+  'textCompeting_both-changed': '双方都修改了 {{paths}}。请选择要保留的值，其余修改都会合并。',
+  'textCompeting_own-syntax':
+    '你的文本有语法错误，修正后两个版本会自动合并。也可以选择一个版本来替换另一个。',
+  'textCompeting_their-syntax':
+    '对方的版本有语法错误。你的文本会保留在这里，并在该错误修正后合并。也可以选择一个版本来替换另一个。',
+  textCompeting_unmergeable: '两个版本无法合并，请选择一个来替换另一个。',
+  textCompetingDiff: '对方（-）与你（+）',
+  lineBreakHint: '按 Enter 保存，按 Shift+Enter 换行。',
+  newKeyMalformed:
+    '未添加此键。点号之间的名称不能为空，也不能以空格开头或结尾；反斜杠后面必须是点号或反斜杠。请修正此键，或在“文本”中填写。',
+  newKeyReplaces: '此键将替换 {{paths}}。',
+  newKeyReplace: '替换',
+  invalidDraft: '已保存的草稿有误：',
+  invalidDraftTable: '在草稿的语法错误修正之前，表格显示的是当前版本。',
+  invalidDraftLock: '请先在“文本”中修正语法错误。',
+  invalidDraftOpen: '打开“文本”',
+};
