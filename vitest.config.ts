@@ -69,8 +69,6 @@ export default defineConfig({
         ...(name === 'simulation' || name === 'mutants'
           ? { testTimeout: simulationMs, hookTimeout: simulationMs }
           : {}),
-        // In CI, upgrades run next to the four workers of `system`, and need other ports.
-        env: { PORT_RANGE_OFFSET: name === 'upgrade' ? '4' : '0' },
         globalSetup: name === 'upgrade' ? ['test/members/build-previous-release.ts'] : [],
       },
     })),

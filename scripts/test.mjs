@@ -136,8 +136,10 @@ function createMemoryFolder() {
   return path;
 }
 
-/** The members of the `faults` tier and of full runs keep their data on the disk. */
-const cheapMembers = isFull ? {} : { MEMBER_DATA_ROOT: createMemoryFolder() };
+/** These make a member cheaper to start. The `faults` tier and full runs use neither, and start members as users do. */
+const cheapMembers = isFull
+  ? {}
+  : { MEMBER_DATA_ROOT: createMemoryFolder(), MEMBER_COMPILE_CACHE: join(folder, 'compile-cache') };
 
 /** @type {NodeJS.ProcessEnv | undefined} */
 let packedEnvironment = process.env['CONCLAVE_PACKAGES'] === undefined ? undefined : {};
@@ -153,12 +155,12 @@ function packed() {
 }
 
 /**
- * These specs mostly wait for other processes, so four workers fit on two cores. The config center of 0.6.0, which
- * the upgrade tier runs at the same time, lowers its own priority to this niceness, and would starve next to a higher one.
+ * These specs often wait for other processes, so four workers share two cores. A member's backup thread and the config
+ * center of 0.6.0 lower their own priority to this niceness, and would starve next to processes with a higher priority.
  */
 const crowded = { ...defaultLoad, workers: 4, niceness: 10 };
-/** Upgrades mostly wait for elections, leases and restarts. */
-const upgrading = { ...crowded, workers: 3 };
+/** Most upgrade specs run a whole cluster, so more workers would only delay its members. */
+const upgrading = { ...crowded, workers: 2 };
 
 function runQuickTier() {
   runVitest(['--project=quick'], { ...offline, PATH: linkBaseTools(join(folder, 'bin')) });

@@ -10,8 +10,7 @@ const portsOfWorker = 2_500;
  * Test processes that run at the same time use different ranges. Otherwise another process could take a free
  * port before the member listens on it.
  */
-const worker =
-  (Number(process.env['VITEST_POOL_ID'] ?? 0) + Number(process.env['PORT_RANGE_OFFSET'] ?? 0)) % 8;
+const worker = Number(process.env['VITEST_POOL_ID'] ?? 0) % 8;
 const given = new Set<number>();
 
 /** Returns ports that are free now. They are all different, and none was returned before. */

@@ -76,6 +76,9 @@ export interface MemberProcessOptions {
 /** With `CONCLAVE_THROUGH=nginx` all tests reach the members through a real proxy: see scripts/test.mjs. */
 const isProxied = process.env['CONCLAVE_THROUGH'] === 'nginx';
 
+/** scripts/test.mjs gives the members of a run, and their config centers, one cache for their compiled code. */
+const compileCache = { NODE_COMPILE_CACHE: process.env['MEMBER_COMPILE_CACHE'] };
+
 /** Enough characters for the last lines of a log and a stack trace. */
 const reportedLogLength = 4_000;
 
@@ -268,7 +271,7 @@ export class MemberProcess {
     const child = spawn(command, args, {
       cwd: this.options.configFile === undefined ? undefined : dirname(this.options.configFile),
       stdio: ['ignore', 'pipe', 'pipe'],
-      env: { ...process.env, ...this.options.environment, ...this.environment },
+      env: { ...compileCache, ...process.env, ...this.options.environment, ...this.environment },
     });
     this.child = child;
     const read = (chunk: Buffer): void => {

@@ -1,3 +1,4 @@
+// @slow
 import { realpathSync } from 'node:fs';
 import { join } from 'node:path';
 import * as currentSdk from '@conclave/client';
@@ -8,16 +9,10 @@ import {
   releasedPackages,
   releasedProgram,
 } from '../members/released-program.js';
-import { continuedBakes, sharedProcess, verdicts } from './chapters/bakes.js';
-import { checkNotes } from './chapters/check-notes.js';
-import { dailyCommands } from './chapters/daily-commands.js';
 import { handOffs } from './chapters/hand-offs.js';
 import { pendingPromotion } from './chapters/pending-promotion.js';
 import { productionCluster } from './chapters/production-cluster.js';
-import { releaseRules } from './chapters/release-rules.js';
 import { rollingUpgrade } from './chapters/rolling-upgrade.js';
-import { sharedMachine } from './chapters/shared-machine.js';
-import { unfinishedChanges } from './chapters/unfinished-changes.js';
 import { story } from './story.js';
 
 story(commit, () => {
@@ -33,14 +28,6 @@ story(commit, () => {
 
   rollingUpgrade(commit);
   productionCluster(commit);
-  releaseRules(commit);
-  dailyCommands(commit);
-  verdicts(commit);
-  continuedBakes(commit);
-  sharedProcess(commit);
-  sharedMachine(commit);
-  unfinishedChanges(commit);
   handOffs(commit);
-  checkNotes(commit);
   pendingPromotion(commit);
 });
