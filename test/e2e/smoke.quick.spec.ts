@@ -35,7 +35,7 @@ describe('a member with config center, CLI and SDK', () => {
     const retries = await service.config.ref(Retries);
     expect(retries.value.max).toBe(3);
     await config(member, 'set', 'retry.max=5');
-    await config(member, 'release', '--wait', '100%');
+    await config(member, 'release', '--wait', '100%', '--bake', '1s');
     await expect.poll(() => retries.value.max).toBe(5);
   });
 
