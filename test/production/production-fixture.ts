@@ -180,14 +180,19 @@ export class ProductionFixture {
     await this.root.approvals.setProtected('prod', true);
   }
 
-  /** Starts one instance in `dev` and two in `prod`, and waits until the config center lists them. */
+  /**
+   * Starts one instance in `dev` and two in `prod`, and waits until the config center lists them. They count no
+   * requests, because the servers of this process, such as the provider, are not theirs. A verdict would take the end
+   * of a sign-in for lost traffic.
+   */
   private async startInstances(app: string): Promise<void> {
     for (const env of environments) {
       const deployment = await this.deploy(env, app);
       const zones = env === 'prod' ? ['a', 'b'] : ['a'];
       for (const [at, zone] of zones.entries()) {
         const id = `${app}-${env}-${at + 1}`;
-        const config = { instanceId: id, labels: { zone }, start: { timeout: '60s' } } as const;
+        const start = { timeout: '60s' } as const;
+        const config = { instanceId: id, labels: { zone }, start, countRequests: false };
         const client = this.instance(deployment, { config, onWarning: () => undefined });
         this.instances.push({ id, deployment, config: await client.config.ref(MainConfig) });
       }

@@ -36,7 +36,8 @@ async function releasedClient(
     tls: { ca: fixture.cluster.credentials.ca },
     auth: { username, password: secret },
     scope: 'app',
-    config: { app, env, appKey, instanceId, cache: false, environment: {} },
+    // The requests to this process go to the provider and the webhook receiver, not to the app.
+    config: { app, env, appKey, instanceId, cache: false, environment: {}, countRequests: false },
     onWarning: () => undefined,
   });
 }
