@@ -81,7 +81,8 @@ export function verdicts(commit: string): void {
     const flags = { app: 'shop', namespace: 'flags' };
     await center.createNamespace('shop', { name: 'flags' });
     await center.editDraft({ env, ...flags }, { set: { beta: false } });
-    await center.release({ env, documents: [...documents, flags] });
+    const shortBake = { rollBack: true, bakeMs: 100 };
+    await center.release({ env, documents: [...documents, flags], policy: shortBake });
     const appKey = (await center.secrets.revealAppKey(billing)).value;
     const sdk = loadReleasedSdk(commit);
     const { config } = connect(member, sdk, instanceOf('pod', { appKey }));
@@ -98,13 +99,18 @@ export function verdicts(commit: string): void {
     }
     await untilApplied(center, 2);
     const advice = () => expectExit(0, releasedProgram(commit), member, 'verdict shop/billing');
+    // The advice depends on the bakes of all namespaces that the instance reads, and the CLI can start before they end.
+    const untilBaked = (name: typeof flags, release: string): Promise<void> =>
+      expect
+        .poll(async () => (await center.verdict({ env, ...name }, release))?.state ?? 'pending', patience)
+        .not.toBe('pending');
     const rotate = async (path: string): Promise<void> => {
       await draft(path, `second-${path}`);
-      await center.release({ env, documents, policy: { rollBack: true, bakeMs: 100 } });
-      // The advice depends on the end of the bake, and the CLI can start sooner.
-      await expect.poll(async () => (await center.verdict(billing))?.state, patience).not.toBe('pending');
+      const released = await center.release({ env, documents, policy: shortBake });
+      await untilBaked(billing, released.documents[0].release!);
     };
 
+    await untilBaked(flags, '1');
     await rotate('lazy');
     expect(await advice()).toMatch(expectedAdvice.untested);
     await rotate('verified');
