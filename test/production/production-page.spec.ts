@@ -34,6 +34,13 @@ await Promise.all(workers.map(async (client) => {
 held.assertHeld();
 console.log('still held');`;
 
+/** A command that ends at once can end before it has reported itself, and its app then has no usage to list. */
+const useStore = `
+import { createClient } from '@conclave/client';
+const client = createClient();
+await client.locks.mutex('usage').run(() => undefined);
+await client.close();`;
+
 describe.skipIf(!canBootMachines)('the production page', { timeout: 600_000 }, () => {
   const page = new PageMachines();
   const { machines, workstation, machineOf, run, asRoot, expectSecret } = page;
@@ -44,6 +51,7 @@ describe.skipIf(!canBootMachines)('the production page', { timeout: 600_000 }, (
   beforeAll(async () => {
     await page.boot(['a', 'b', 'c', 'd']);
     writeFileSync(join(workstation().home, 'load.mjs'), load);
+    writeFileSync(join(workstation().home, 'use-store.mjs'), useStore);
   });
   afterAll(() => page.shutDown());
 
@@ -96,6 +104,7 @@ describe.skipIf(!canBootMachines)('the production page', { timeout: 600_000 }, (
       run(`(${[...commandsOf('Connect').slice(0, -1), ...lines].join(' && ')})`);
     expect((await connected(commandsOf('Connect').slice(-1))).match(/[abc]\.example:2379/g)).toHaveLength(3);
     expect((await connected(commandsOf('List the members'))).match(/[abc]\.example:2379/g)).toHaveLength(3);
+    await run('node use-store.mjs');
     expect(await connected(commandsOf('Storage quota'))).toContain('shop');
     expect(await connected(commandsOf('Save a snapshot'))).toMatch(/^Master keys mk-/m);
   });
