@@ -1,6 +1,6 @@
 import { UnavailableError } from '@conclave/client';
 import { fakeConclave, type FakeConclave } from '@conclave/client/testing';
-import { throwError } from 'rxjs';
+import { of, throwError } from 'rxjs';
 import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { RestartGate } from './restart-gate.js';
 import { RestartRecord } from './restart-record.js';
@@ -206,3 +206,11 @@ it.each([
     expect(lines).toEqual(Array(count).fill(expect.stringContaining(`is ${result} (permission denied)`)));
   },
 );
+
+it('warns if the store rejects the write that holds other instances back', async () => {
+  const record = { state$: () => of('confirmed'), reopen: () => Promise.reject(new Error('no space')) };
+  const log = (line: string) => logged.push(line);
+  const gate = new RestartGate({ record, awaitsConfirmation: true, log } as never);
+  gate.holdBack('1', new AbortController().signal);
+  await expect.poll(() => logged).toEqual([expect.stringContaining('the restart is late (no space)')]);
+});

@@ -120,14 +120,14 @@ export class RestartGate {
       try {
         return await record.reopen(release);
       } catch (error) {
-        if (!isTemporary(error)) return;
+        if (!isTemporary(error)) return this.warnUnreported('late', error);
         await wait(retryMs, ended).catch(() => undefined);
       }
     }
   }
 
-  /** Other instances wait for the result of a restart, so an operator needs to know when it is lost. */
-  private warnUnreported(result: 'confirmed' | 'failed' | 'started', error: unknown): void {
+  /** Other instances act on the state of a restart, so an operator needs to know when it does not reach them. */
+  private warnUnreported(result: 'confirmed' | 'failed' | 'started' | 'late', error: unknown): void {
     const { awaitsConfirmation, log } = this.context;
     const isShuttingDown = isConclaveError(error) && error.code === 'closed';
     if (!awaitsConfirmation || result === 'started' || isShuttingDown) return;
