@@ -188,6 +188,7 @@ const writing = {
         example('POST /webhooks', (t) => ({ body: { name: 'hook', url: t.webhookUrl } }), root),
         release,
       ],
+      alsoTriggers: 'verdicts',
       seconds: 2,
       observe: ({ world }) => world.webhookMessages.map(({ payload }) => `delivered ${payload.type}`),
     },
@@ -202,6 +203,7 @@ const writing = {
         ),
         release,
       ],
+      alsoTriggers: 'verdicts',
       seconds: 2,
       observe: ({ world }) =>
         world.webhookMessages.map(({ headers }) => `delivered with ${headers.authorization}`),
@@ -257,7 +259,8 @@ const writing = {
       title: 'conclude that a release works',
       before: withPolicy({}),
       trigger: [reportHandler('working')],
-      seconds: 1,
+      // The default bake lasts a minute.
+      seconds: 61,
       observe: verdictOf('working', false),
     },
     // With a failed handler, the job `release-failures` would get the faults that are meant for this one.
