@@ -280,6 +280,23 @@ describe('a text', () => {
     expect([text.document.content, text.lost]).toEqual(['a: 1\ntimeout: 5\n', undefined]);
   });
 
+  it.for(['timeout', 'a: 1'])(
+    'reports the invalid line "%s" only once a save has dropped it',
+    async (line) => {
+      const draft = new Draft('a: 1\n');
+      const { text, refresh } = draft.open();
+      text.open();
+      text.type(`a: 1\n${line}\n`);
+      await settle();
+      draft.put('bob', `a: 1\n${line}\nb: 1\n`);
+      refresh();
+      expect(text.lost).toBeUndefined();
+      draft.put('bob', 'a: 1\nb: 1\n');
+      refresh();
+      expect(text.lost).toBe(`a: 1\n${line}\nb: 1\n`);
+    },
+  );
+
   it('stays unsaved after a rejection, until the user retries or discards it', async () => {
     const draft = new Draft('a: 1\n');
     const { text, refresh } = draft.open();

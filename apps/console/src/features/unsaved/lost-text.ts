@@ -2,26 +2,23 @@ import { ConfigModelError, type DocumentText, mergeDrafts, valuesOf } from '@con
 
 /** Notices when another save drops a user's comments or invalid text. They have no path, so `OwnEdits` cannot. */
 export class LostTextCheck {
-  private readonly ownComments = new Set<string>();
+  private readonly typed = new Set<string>();
 
   /** @param loaded the text that came from the center. The user has typed whatever differs from it. */
   constructor(private loaded: string) {}
 
   /** Records that the user's text is now based on the next text from the center. */
-  advance(own: string, next: string): void {
-    const known = new Set(commentsOf(this.loaded));
-    for (const comment of commentsOf(own)) if (!known.has(comment)) this.ownComments.add(comment);
+  advance(own: DocumentText, next: string): void {
+    const known = new Set(partsOf(this.loaded));
+    for (const part of pathlessParts(own)) if (!known.has(part)) this.typed.add(part);
     this.loaded = next;
   }
 
-  /** Like {@link advance}, and reports whether the next text lacks a part of the saved one. */
+  /** Like {@link advance}, and reports whether the next text lacks a part that the user has typed into the saved one. */
   isLostIn(saved: DocumentText, next: string): boolean {
-    const wasTyped = saved.content !== this.loaded;
-    this.advance(saved.content, next);
-    if (next === saved.content || saved.format === 'text') return false;
-    if (wasTyped && valuesOf(saved) === undefined) return true;
-    const kept = new Set(commentsOf(next));
-    return commentsOf(saved.content).some((comment) => this.ownComments.has(comment) && !kept.has(comment));
+    this.advance(saved, next);
+    const kept = new Set(partsOf(next));
+    return pathlessParts(saved).some((part) => this.typed.has(part) && !kept.has(part));
   }
 }
 
@@ -34,6 +31,26 @@ export function restoredText(content: string, present: DocumentText): string {
     if (error instanceof ConfigModelError) return content;
     throw error;
   }
+}
+
+/** The comments of a valid document, and also the lines of an invalid one. */
+function pathlessParts(text: DocumentText): readonly string[] {
+  if (text.format === 'text') return [];
+  return valuesOf(text) === undefined ? partsOf(text.content) : commentsOf(text.content);
+}
+
+function partsOf(text: string): readonly string[] {
+  return [...linesOf(text), ...commentsOf(text)];
+}
+
+/** Each line begins with the number of its occurrence, because a user can type a line that the text already has. */
+function linesOf(text: string): readonly string[] {
+  const counts = new Map<string, number>();
+  return (text.match(/^.*\S/gm) ?? []).map((line) => {
+    const count = (counts.get(line) ?? 0) + 1;
+    counts.set(line, count);
+    return `${count} ${line}`;
+  });
 }
 
 function commentsOf(text: string): readonly string[] {

@@ -114,7 +114,7 @@ export class TextEdits {
   choose(side: 'mine' | 'theirs'): void {
     const { competing, choice } = this;
     if (competing === undefined || choice === undefined) return;
-    this.lostText.advance(this.document.content, competing.content);
+    this.lostText.advance(this.document, competing.content);
     this.rebase(competing, choice[side]);
     this.saveNow();
   }
@@ -214,7 +214,7 @@ export class TextEdits {
     const base = this.unconfirmed.find((text) => isSameText(text, theirs)) ?? this.seen;
     const result = mergeTexts(base, this.document, theirs);
     if ('merged' in result) {
-      this.lostText.advance(this.document.content, theirs.content);
+      this.lostText.advance(this.document, theirs.content);
       this.rebase(theirs, result.merged);
       return true;
     }
