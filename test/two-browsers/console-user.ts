@@ -112,8 +112,10 @@ export class ConsoleUser {
     await this.page.evaluate(
       'globalThis.isOld = true, void setTimeout(() => (location.reload(), hasAsked = true))',
     );
-    const isReloaded = '!globalThis.isOld';
-    await this.page.waitForFunction(leaves ? isReloaded : `${isReloaded} || globalThis.hasAsked`);
+    // Playwright evaluates a string again for each attempt, which the page's Content Security Policy forbids.
+    const isReloaded = () => !('isOld' in globalThis);
+    const hasReacted = () => !('isOld' in globalThis) || Reflect.get(globalThis, 'hasAsked');
+    await this.page.waitForFunction(leaves ? isReloaded : hasReacted);
     if (!this.wasAsked) await this.page.waitForFunction(isReloaded);
     await this.page.evaluate('globalThis.hasAsked = false');
     await this.untilLoaded();
