@@ -351,6 +351,8 @@ describe.runIf(hasExample && process.env['CONCLAVE_FULL'] === '1')('in other set
     const canary = startRestarting(app, port);
     const canaryUrl = await canary.url();
     await app.reports('up-to-date', 'up-to-date');
+    // After the abort, the secret is withheld until it is set again.
+    await app.set({ JWT_SECRET: secondSecret });
     expect((await app.conclave('config check rolled/env').exits(0)).output).toContain(
       'preflight: not checked',
     );
