@@ -14,6 +14,8 @@ import { RouteRun } from './route-run.js';
 import { routesWithoutWrites, story } from './story.js';
 
 const isWriteRoute = (route: string): boolean => !route.startsWith('GET ');
+/** In a full run, one test injects every fault at every write, such as the 171 faults of a rollout. */
+const limit = isFull ? { timeout: 900_000 } : {};
 
 let users: Users;
 let injections = 0;
@@ -62,9 +64,6 @@ describe('a job under faults of the store', () => {
     expect(failing()).toEqual([]);
   });
 
-  // A full run starts a center for each of a rollout's 171 faults.
-  const limit = isFull ? { timeout: 900_000 } : {};
-
   it.for(subjects)('%s (%s) shows its error and completes once', limit, async ([name, , scenario]) => {
     const violations = counted(await checkJob({ member: users.member, name, scenario }, isFull));
     expect(violations.join('\n')).toBe('');
@@ -99,7 +98,7 @@ describe('a write request under faults of the store', () => {
   });
   afterAll(() => run.stage.world.close());
 
-  it.for(steps)('%s (step %i) completes once or shows an error', async ([, at]) => {
+  it.for(steps)('%s (step %i) completes once or shows an error', limit, async ([, at]) => {
     expect(counted(await run.check(at, isFull)).join('\n')).toBe('');
   });
 
