@@ -164,7 +164,7 @@ it.skipIf(!canRun)('a real Prometheus fires every config center alert', { timeou
     .toEqual(expected);
 
   const text = await (await fetch(`${cluster.members[0].url}/metrics`)).text();
-  expect(parseExposition(text).get('conclave_center_instances')?.samples).toHaveLength(14);
+  expect(parseExposition(text).get('conclave_center_instances')?.samples).toHaveLength(16);
   expect(text).not.toContain('private-');
   await standalone.end('SIGKILL');
   await expect.poll(firing, patience).toContain(`ConclaveCenterDown ${host}`);
