@@ -26,6 +26,11 @@ describe('dotted keys and maps', () => {
     ['a.b: 1\n', { a: { c: 1 } }, 'a:\n  c: 1\n'],
     ['a.b: 1\nab: 2\na:\n  c: 3\n', { a: undefined }, 'ab: 2\n'],
     ['a:\n  # b: 0\n  b: 1\nc: 2\n', { 'a.b': undefined }, '  # b: 0\nc: 2\n'],
+    [
+      'l:\n  - a.b: 1\n    # c\n    a.c: 2\n',
+      { 'l.0.a': { d: 3 } },
+      'l:\n  -\n    # c\n    a:\n      d: 3\n',
+    ],
     ['db: # later\n', { 'db.host': 'x' }, 'db: # later\n  host: x\n'],
     ['', { '__proto__.a': 1, 'constructor.b': 2 }, '__proto__:\n  a: 1\nconstructor:\n  b: 2\n'],
   ]);

@@ -91,7 +91,10 @@ export class TreeWriter {
     if (node.isBlock !== true) return true;
     if (!hasEntries(after)) return false;
     if (added[0] === undefined || this.source.isFirstInLine(node.start)) return true;
-    return node.entries.slice(0, added[0].index).some((entry) => entry.key === undefined || kept.has(entry));
+    const earlier = node.entries.slice(0, added[0].index);
+    if (earlier.some((entry) => entry.key === undefined || kept.has(entry))) return true;
+    // The dash is then alone in its line, which is better than losing a comment.
+    return earlier.length > 0 && this.source.text.slice(node.start, node.end).includes('#');
   }
 
   /** Returns undefined if the value must be replaced as a whole. */
