@@ -75,9 +75,16 @@ export function overwriteStories(ui: ProductionConsole): void {
     const editor = ui.role('textbox', 'billing');
     await editor.fill('a: 2 # agreed');
     await ui.text('Release 1 change').waitFor();
-    const seen = (await team.admin.namespace(name)).draft!.revision;
-    await team.admin.saveDraft(name, { content: 'a: 3\nb: 1\n', seen });
+    const save = async (text: string): Promise<void> => {
+      const seen = (await team.admin.namespace(name)).draft!.revision;
+      await team.admin.saveDraft(name, { content: text, seen });
+    };
+    await save('a: 3\nb: 1\n');
     await ui.text('talk-admin overwrote your edit').waitFor();
+    // An invalid draft has no new value to show.
+    await save('a: 3\nb: [\n');
+    await ui.button('Restore mine').waitFor({ state: 'detached' });
+    await save('a: 3\nb: 1\n');
     await ui.button('Restore mine').click();
     await editor.getByText('a: 2').waitFor();
     await ui.button('Restore my text').click();

@@ -1,5 +1,5 @@
 import { type DraftDocument, type EditDraft, type NamespaceState } from '@conclave/center-api';
-import { wholeDocument } from '@conclave/config-model';
+import { valuesOf, wholeDocument } from '@conclave/config-model';
 import { type ReactElement } from 'react';
 import { useWrite } from '../../data/use-write.js';
 import { Failure } from '../../parts/failure.js';
@@ -84,7 +84,8 @@ function Overwritten({ editor, state, button }: Props): ReactElement | null {
   const { say } = useTexts();
   const edits = useEditorState(() => editor.ownEdits.overwritten);
   const latest = useValues(edits.length === 0 ? null : documentOf(state));
-  if (edits.length === 0) return null;
+  // An invalid draft has no values to compare or to restore, so the question waits until it is corrected.
+  if (edits.length === 0 || valuesOf(documentOf(state)) === undefined) return null;
   const authors = new Set(edits.map(({ author }) => author));
   const title = say(authors.has(undefined) ? 'competingOverwrittenUnnamed' : 'competingOverwritten', {
     names: [...authors].join(say('listSeparator')),
