@@ -12,8 +12,10 @@ const isCompiled = process.env['CONCLAVE_TEST_COMPILED'] === '1';
 const serverConditions = isCompiled ? ['node'] : ['conclave-source', 'node'];
 const conditions = [...serverConditions, 'module', 'import', 'default'];
 const isFull = process.env['CONCLAVE_FULL'] === '1';
+/** A test of a full run does many times the usual work. */
+const timeoutFactor = isFull ? 10 : 1;
 /** In CI, simulations get only the CPU time that other tiers leave. */
-const simulationMs = (isFull ? 10 : 1) * 3_600_000;
+const simulationMs = timeoutFactor * 3_600_000;
 
 delete process.env['CONCLAVE_CONTEXT'];
 // In any other zone, a daily job needs the option `timeZone`.
@@ -49,7 +51,7 @@ export default defineConfig({
     // Packages are imported as in Node.js. Otherwise each use of an import, even of `Buffer`, passes a proxy.
     deps: { interopDefault: false },
     // Timeouts only detect hangs. They leave room for a machine that is many times slower under load.
-    testTimeout: 180_000,
+    testTimeout: timeoutFactor * 180_000,
     hookTimeout: 180_000,
     expect: { poll: { timeout: 30_000 } },
     // No command that a test starts may find the developer's own contexts and sessions.

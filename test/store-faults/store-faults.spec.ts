@@ -14,8 +14,6 @@ import { RouteRun } from './route-run.js';
 import { routesWithoutWrites, story } from './story.js';
 
 const isWriteRoute = (route: string): boolean => !route.startsWith('GET ');
-/** In a full run, one test injects every fault at every write, such as the 171 faults of a rollout. */
-const limit = isFull ? { timeout: 900_000 } : {};
 
 let users: Users;
 let injections = 0;
@@ -64,7 +62,7 @@ describe('a job under faults of the store', () => {
     expect(failing()).toEqual([]);
   });
 
-  it.for(subjects)('%s (%s) shows its error and completes once', limit, async ([name, , scenario]) => {
+  it.for(subjects)('%s (%s) shows its error and completes once', async ([name, , scenario]) => {
     const violations = counted(await checkJob({ member: users.member, name, scenario }, isFull));
     expect(violations.join('\n')).toBe('');
   });
@@ -98,7 +96,7 @@ describe('a write request under faults of the store', () => {
   });
   afterAll(() => run.stage.world.close());
 
-  it.for(steps)('%s (step %i) completes once or shows an error', limit, async ([, at]) => {
+  it.for(steps)('%s (step %i) completes once or shows an error', async ([, at]) => {
     expect(counted(await run.check(at, isFull)).join('\n')).toBe('');
   });
 

@@ -31,6 +31,7 @@ interface Generated extends NamespaceId {
 }
 
 const numRuns = process.env['CONCLAVE_FULL'] === '1' ? 100 : 6;
+const timeout = numRuns * 100_000;
 const keys = ['a', 'b', 'c'];
 const pieces = [
   'a',
@@ -169,7 +170,7 @@ describe('export, then import into another store', () => {
     expect(linked.stderr).toMatch(/is a symbolic link; nothing was exported/);
   });
 
-  it('gives every app the same values, and keeps names and settings', { timeout: 600_000 }, async () => {
+  it('gives every app the same values, and keeps names and settings', { timeout }, async () => {
     const property = fc.property(stores, async (generate) => {
       const documents = generate();
       await publish(documents);

@@ -113,14 +113,11 @@ describe('snapshots of etcd 3.5', () => {
     expect(readdirSync(folder)).toEqual(['back', 'conclave', 'input']);
   });
 
-  const isFull = process.env['CONCLAVE_FULL'] === '1';
-  const limit = isFull ? { timeout: 900_000 } : {};
-
-  it('imports a mutated file or rejects it as damaged, and never fails otherwise', limit, () => {
+  it('imports a mutated file or rejects it as damaged, and never fails otherwise', () => {
     const random = new SeededRandom(1);
     const outcomes = new Set<string>();
     const used = [...etcd35.keys()].filter((offset) => ![0, 0x78].includes(etcd35[offset]!));
-    for (let round = 0; round < (isFull ? 15_000 : 1_000); round++) {
+    for (let round = 0; round < (process.env['CONCLAVE_FULL'] === '1' ? 15_000 : 1_000); round++) {
       const file = Buffer.from(etcd35);
       for (let left = 1 + random.below(4); left > 0; left--) {
         const inHeader = 4_096 * random.below(19) + random.below(64);
