@@ -93,7 +93,7 @@ export class TreeWriter {
     if (added[0] === undefined || this.source.isFirstInLine(node.start)) return true;
     const earlier = node.entries.slice(0, added[0].index);
     if (earlier.some((entry) => entry.key === undefined || kept.has(entry))) return true;
-    // The dash is then alone in its line, which is better than losing a comment.
+    // Replacing the whole item would drop its comments. Editing it keeps them, and leaves the dash on its own line.
     return earlier.length > 0 && this.source.text.slice(node.start, node.end).includes('#');
   }
 
