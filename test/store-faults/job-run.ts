@@ -1,4 +1,6 @@
 import { type JobName, type JobStatus } from '@conclave/center-api';
+import { NEVER } from 'rxjs';
+import { vi } from 'vitest';
 import { Jobs } from '../../apps/center/src/platform/jobs/jobs.js';
 import { type Member } from '../../apps/center/src/platform/runtime/runtime.js';
 import { openRequest } from '../../apps/center/src/platform/store/request-receipts.js';
@@ -51,7 +53,7 @@ export async function checkJob(subject: JobSubject, allPositions: boolean): Prom
   const violations: string[] = [];
   for (const [title, disturbance] of disturbances) {
     const result = await runJob(subject, disturbance);
-    const broken = [...duringFault(jobsOf(subject), disturbance, result), ...afterFault(result, control)];
+    const broken = [...duringFault(subject.name, disturbance, result), ...afterFault(result, control)];
     violations.push(...broken.map((rule) => `${title}: ${rule}`));
   }
   return { injections: disturbances.length, violations };
@@ -66,20 +68,14 @@ function checkControl({ denied, observe }: JobScenario, control: JobResult): voi
   if (observe !== undefined && observed.length === 0) throw new Error('the control has no result to observe');
 }
 
-function jobsOf({ name, scenario: { alsoTriggers } }: JobSubject): readonly JobName[] {
-  return alsoTriggers === undefined ? [name] : [name, alsoTriggers];
-}
-
-function duringFault(names: readonly JobName[], { injection }: Disturbance, result: JobResult): string[] {
+function duringFault(name: JobName, { injection }: Disturbance, result: JobResult): string[] {
   const { failed, deniedReads, state, logged } = result;
   if (failed.length + deniedReads === 0) return ['the fault did not fire'];
   if (injection !== undefined && !isPermanent(injection.fault))
     return logged.map((line) => `it logged: ${line}`);
   // A lease that cannot be revoked expires, so no work is left.
   if (injection !== undefined && failed.every(({ kind }) => kind === 'lease revocation')) return [];
-  const hasLogged = logged.some((line) =>
-    names.some((name) => line.startsWith(`the background job ${name} failed`)),
-  );
+  const hasLogged = logged.some((line) => line.startsWith(`the background job ${name} failed`));
   return [
     ...(state === 'failing' ? [] : [`its state is ${state} while the fault lasts`]),
     ...(hasLogged ? [] : ['it logged nothing']),
@@ -97,8 +93,7 @@ function afterFault({ failing, effect, observed }: JobResult, control: JobResult
 /** Each run has its own center, because a job keeps state in memory that a restore would not reset. */
 async function runJob(subject: JobSubject, disturbance: Disturbance): Promise<JobResult> {
   const injector = new Injector(() => openRequest() === undefined);
-  const { hasIndex, hasAuthStatus } = subject.scenario;
-  const stage = await FaultyWorld.open(subject.member, injector, hasIndex, hasAuthStatus);
+  const stage = await openStage(subject, injector);
   const users = await stage.users.read();
   try {
     subject.plant?.(stage);
@@ -107,6 +102,14 @@ async function runJob(subject: JobSubject, disturbance: Disturbance): Promise<Jo
     await stage.world.close();
     await stage.users.restore(users);
   }
+}
+
+async function openStage({ member, scenario }: JobSubject, injector: Injector): Promise<FaultyWorld> {
+  const add = Reflect.get(Jobs.prototype, 'add');
+  using _ = vi.spyOn(Jobs.prototype, 'add').mockImplementation(function (this: Jobs, job) {
+    return add.call(this, job.name === scenario.idleJob ? { ...job, electedWhile$: NEVER } : job);
+  });
+  return await FaultyWorld.open(member, injector, scenario.hasIndex, scenario.hasAuthStatus);
 }
 
 async function runScenario(
@@ -124,10 +127,7 @@ async function runScenario(
   connection.deny(denied);
   for (const step of scenario.trigger) await stage.perform(step);
   await stage.advance((scenario.seconds + retrySeconds) * 1_000);
-  const stateNow = (): JobResult['state'] => {
-    const states = jobsOf(subject).map((name) => jobs.statuses().find((each) => each.name === name)?.state);
-    return states.includes('failing') ? 'failing' : states[0];
-  };
+  const stateNow = (): JobResult['state'] => jobs.statuses().find(({ name }) => name === subject.name)?.state;
   // A job reports this state during a campaign, also one that is about to fail.
   if (stateNow() === 'standby') await stage.advance(1_000);
   const during = { ...injector.stop(), state: stateNow(), logged: world.defects.map(String) };

@@ -36,8 +36,8 @@ export interface JobScenario {
   readonly seconds: number;
   /** For a job that does not write: the calls to deny. */
   readonly denied?: readonly ('reads' | 'watches')[];
-  /** Another job for which the trigger makes work due. A fault that hits its writes must show in its state and log. */
-  readonly alsoTriggers?: JobName;
+  /** Another job for which the trigger makes work due. It stays idle, so that every fault hits the job under test. */
+  readonly idleJob?: JobName;
   readonly hasIndex?: true;
   /** Lets the center see the auth revision. In other runs, it would report the users that the test restores. */
   readonly hasAuthStatus?: true;
@@ -170,7 +170,7 @@ const writing = {
       title: 'end a trial after a release',
       before: [...withInstance, startTrial],
       trigger: [release],
-      alsoTriggers: 'verdicts',
+      idleJob: 'verdicts',
       seconds: 1,
     },
     {
@@ -188,7 +188,7 @@ const writing = {
         example('POST /webhooks', (t) => ({ body: { name: 'hook', url: t.webhookUrl } }), root),
         release,
       ],
-      alsoTriggers: 'verdicts',
+      idleJob: 'verdicts',
       seconds: 2,
       observe: ({ world }) => world.webhookMessages.map(({ payload }) => `delivered ${payload.type}`),
     },
@@ -203,7 +203,7 @@ const writing = {
         ),
         release,
       ],
-      alsoTriggers: 'verdicts',
+      idleJob: 'verdicts',
       seconds: 2,
       observe: ({ world }) =>
         world.webhookMessages.map(({ headers }) => `delivered with ${headers.authorization}`),
