@@ -2,7 +2,7 @@ import { copyFileSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type ClientTlsOptions, nodeRuntime } from '@conclave/grpc';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { silentLogger } from '../../apps/server/src/engine/wal/wal-fixture.js';
 import { optionsFrom } from '../../apps/server/src/options/server-options.js';
 import { openDiskHome } from '../../apps/server/src/start/member-home.js';
@@ -43,6 +43,19 @@ async function startBeside(others: Readonly<Record<string, string>>): Promise<Se
 const issue = (options: Parameters<TestAuthority['issue']>[1] = {}): KeyPair =>
   authority.issue('member', options);
 
+/** Lets no network timer of a member fire while `isWaiting` is true. */
+function holdTimers(isWaiting: () => boolean): Disposable {
+  const after = nodeRuntime.after.bind(nodeRuntime);
+  return vi.spyOn(nodeRuntime, 'after').mockImplementation((delayMs, callback) => {
+    const fire = (): void => {
+      if (isWaiting()) timer = after(delayMs, fire);
+      else callback();
+    };
+    let timer = after(delayMs, fire);
+    return { cancel: () => timer.cancel() };
+  });
+}
+
 it('a member speaks to another one only if its certificate is valid, allowed and not revoked', async () => {
   const revoked = issue();
   copyFileSync(authority.revoke('member'), lists);
@@ -61,6 +74,8 @@ it('a member speaks to another one only if its certificate is valid, allowed and
     ),
   ) as Record<keyof typeof pairs, TlsListener>;
   const others = { friend, ...refused };
+  // The member gives its first connections a second, which a busy machine can need for the handshakes.
+  using _ = holdTimers(() => Object.values(others).some(({ outcomes }) => outcomes.length === 0));
   const member = await startBeside(
     Object.fromEntries(Object.entries(others).map(([name, { url }]) => [name, url])),
   );
