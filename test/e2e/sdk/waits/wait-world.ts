@@ -76,7 +76,7 @@ export function holding<T>(
   };
 }
 
-/** Accepts an error with this code as the answer of a reachable store. */
+/** Accepts an error with this code as the end of a wait. */
 export function expecting(code: string): (error: unknown) => void {
   return (error) => {
     if ((error as { code?: unknown }).code !== code) throw error;

@@ -40,6 +40,9 @@ const registered = ({ client, mark }: WaitWorld) =>
   client.services.register(`own-${mark}`, { address: 'http://127.0.0.1:1' });
 const granted = ({ client }: WaitWorld) => client.leases.grant();
 const session = ({ client }: WaitWorld) => client.locks.session();
+/** `tryAcquire` waits only as long as a failover takes. It rejects if the test needs longer to restore the store. */
+const attempted = (attempt: Promise<{ release(): Promise<unknown> } | null>) =>
+  attempt.then((handle) => handle?.release(), expecting('unavailable'));
 
 /** These begin while the store is unreachable. */
 const calls: Readonly<Record<string, Wait>> = {
@@ -92,7 +95,7 @@ const calls: Readonly<Record<string, Wait>> = {
   'Lease.revoke': whileAway(granted, (lease) => lease.revoke()),
   'Locks.session': call(async (world) => (await session(world)).close()),
   'Session.close': whileAway(session, (one) => one.close()),
-  'DistributedMutex.tryAcquire': call(async (world) => (await lock(world).tryAcquire())?.release()),
+  'DistributedMutex.tryAcquire': call((world) => attempted(lock(world).tryAcquire())),
   'DistributedMutex.queue': call((world) => lock(world).queue()),
   'LockHandle.release': whileAway(acquired, (handle) => handle.release()),
   'Held.guardTxn': whileAway(acquired, async (handle) => {
@@ -103,8 +106,8 @@ const calls: Readonly<Record<string, Wait>> = {
     await handle.verify();
     await handle.release();
   }),
-  'ReadLock.tryAcquire': call(async ({ client, mark }) =>
-    (await client.locks.rwlock(`own-${mark}`).read.tryAcquire())?.release(),
+  'ReadLock.tryAcquire': call(({ client, mark }) =>
+    attempted(client.locks.rwlock(`own-${mark}`).read.tryAcquire()),
   ),
   'ReadWriteLock.queue': call(({ client, mark }) => client.locks.rwlock(`own-${mark}`).queue()),
   'Election.leader': call((world) => election(world).leader()),
