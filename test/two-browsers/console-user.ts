@@ -33,11 +33,14 @@ const slowFetch = `{
 const everythingShown = `document.body.innerText +
   [...document.querySelectorAll('input, textarea')].map(({ value }) => value).join(' ')`;
 
-/** The error of a user's own action stays on the page, and a fresh page does not have it. */
+/**
+ * Leaves out what differs between two correct pages: the error of a user's own action, and the editor's fold markers,
+ * whose background parser gives up on a busy machine.
+ */
 const statements = `{
   const main = document.querySelector('main');
-  const errors = [...(main?.querySelectorAll('.notice.bad[role=alert]') ?? [])];
-  errors.reduce((text, error) => text.replace(error.innerText, ''), main?.innerText ?? '');
+  const omitted = [...(main?.querySelectorAll('.notice.bad[role=alert], .cm-foldGutter') ?? [])];
+  omitted.reduce((text, element) => text.replace(element.innerText, ''), main?.innerText ?? '');
 }`;
 
 /** Resolves with true if three frames pass without a request. A response is rendered within them, and can cause the next request. */
@@ -48,6 +51,8 @@ const staysIdle = `(async () => {
 
 /** Another user's step can remove a control just before a click, which then ends after this time. */
 const clickMs = 5_000;
+/** Only detects a hang. Loading a second tab is no part of the time in which the first must follow the store. */
+const twinLoadMs = 120_000;
 
 /** One user's browser tab. */
 export class ConsoleUser {
@@ -93,7 +98,7 @@ export class ConsoleUser {
   async load(path: string): Promise<void> {
     this.leaves = true;
     await this.page.goto(`${this.origin}/console${path}`);
-    await this.untilLoaded();
+    await untilLoaded(this.page);
   }
 
   /** Goes to a page without a reload. It clicks a link if the open page has one. */
@@ -103,7 +108,7 @@ export class ConsoleUser {
     const link = this.page.locator(`a[href="${url}"]:visible`).first();
     if ((await link.count()) === 0 || !(await this.click(link)))
       await this.page.evaluate(`history.pushState(null, '', ${JSON.stringify(url)})`);
-    await this.untilLoaded();
+    await untilLoaded(this.page);
   }
 
   /** Reloads the page. Resolves with true if the browser has asked first, and the user has chosen to leave. */
@@ -118,7 +123,7 @@ export class ConsoleUser {
     await this.page.waitForFunction(leaves ? isReloaded : hasReacted);
     if (!this.wasAsked) await this.page.waitForFunction(isReloaded);
     await this.page.evaluate('globalThis.hasAsked = false');
-    await this.untilLoaded();
+    await untilLoaded(this.page);
     return this.wasAsked && leaves;
   }
 
@@ -163,16 +168,18 @@ export class ConsoleUser {
   /** Opens this page's URL in another tab, and reads both tabs until the result is closed. */
   async openTwin(): Promise<{ read(): Promise<readonly [string, string]>; close(): Promise<void> }> {
     const twin = await this.page.context().newPage();
+    twin.setDefaultTimeout(twinLoadMs);
     await twin.goto(this.page.url());
+    await untilLoaded(twin);
     return {
       read: () => Promise.all([statementsOf(this.page), statementsOf(twin)]),
       close: () => twin.close(),
     };
   }
+}
 
-  private async untilLoaded(): Promise<void> {
-    await this.page.locator('main:has(h1, .notice, .empty):not(:has(.skeleton))').waitFor();
-  }
+async function untilLoaded(page: Page): Promise<void> {
+  await page.locator('main:has(h1, .notice, .empty):not(:has(.skeleton))').waitFor();
 }
 
 async function statementsOf(page: Page): Promise<string> {
