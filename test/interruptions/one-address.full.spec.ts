@@ -38,8 +38,9 @@ it('behind a TCP balancer, 100 holders keep their locks while one member of thre
   // Twice the TTL. The balancer keeps sending a third of the new connections to that member.
   await sleep(30_000);
   expect(locks.filter((lock) => lock.isHeld())).toHaveLength(100);
-  expect(balancer.portsInUse).not.toContain(port);
-}, 120_000);
+  // A client whose request is overdue dials again, and can reach that member for a moment.
+  await expect.poll(() => balancer.portsInUse).not.toContain(port);
+});
 
 /** With many more, a busy machine limits the rate of connections, which would hide missing pauses. */
 const waitingClients = 30;
@@ -75,4 +76,4 @@ it('without a quorum, clients of one address pause between connections, and get 
   }
   expect(balancer.accepted - before).toBeLessThanOrEqual(connectionsPerClientMax * waitingClients);
   expect(await Promise.all(reads)).not.toContain(false);
-}, 300_000);
+});

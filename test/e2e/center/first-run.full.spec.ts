@@ -78,5 +78,4 @@ it.runIf(browserPath !== undefined)(
     );
     expect(complaints).toEqual([]);
   },
-  5 * 60_000,
 );
