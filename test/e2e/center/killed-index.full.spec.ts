@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { CenterClient } from '@conclave/center-api';
-import { afterAll, expect, it } from 'vitest';
+import { afterAll, expect, it, onTestFinished, vi } from 'vitest';
 import { openTestCenter, person } from '../../../apps/center/src/testing/test-center.js';
 import { Fixture } from '../../members/member-fixture.js';
 import { targets } from '../../members/targets.js';
@@ -27,6 +27,11 @@ async function isComplete(center: CenterProcess): Promise<void> {
     return !isIndexing && found.length > 0;
   };
   await expect.poll(isThere, { timeout: 30_000 }).toBe(true);
+}
+
+/** Leaves out the position. Writes that change no row move it only now and then, so it can differ between correct indexes. */
+async function contentOf(file: string): Promise<readonly string[]> {
+  return (await indexedRowsIn(join(folder, file))).filter((row) => !row.startsWith('index_position '));
 }
 
 it.each(targets)(
@@ -56,11 +61,14 @@ it.each(targets)(
       CenterProcess.start(fixture.address, flags),
       CenterProcess.start(fixture.address, ['--database', join(folder, `${kind}-new.sqlite`)]),
     ]);
+    onTestFinished(async () => void (await Promise.all([followed.end(), fresh.end()])));
     await Promise.all([followed, fresh].map(isComplete));
-    await Promise.all([followed, fresh].map((center) => center.end()));
-    const rows = await indexedRowsIn(join(folder, `${kind}.sqlite`));
-    expect(rows.length).toBeGreaterThan(10 * rounds);
-    expect(rows).toEqual(await indexedRowsIn(join(folder, `${kind}-new.sqlite`)));
+    // The verdict of the last release can still add an audit entry.
+    await vi.waitFor(async () => {
+      const rows = await contentOf(`${kind}.sqlite`);
+      expect(rows.length).toBeGreaterThan(10 * rounds);
+      expect(rows).toEqual(await contentOf(`${kind}-new.sqlite`));
+    });
   },
   30 * 60_000,
 );
