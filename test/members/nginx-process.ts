@@ -9,6 +9,8 @@ export interface NginxOptions {
   readonly members: readonly string[];
   /** Further directives for the server, such as `keepalive_requests 10;`. */
   readonly directives?: string;
+  /** Sends later requests, also those of other clients, over an earlier connection to a member. */
+  readonly reusesConnections?: boolean;
   /** The port; default: any free one. */
   readonly port?: number;
 }
@@ -77,10 +79,10 @@ export class NginxProcess {
   }
 }
 
-function grpcProxy(port: number, { members, directives = '' }: NginxOptions): string {
+function grpcProxy(port: number, { members, directives = '', reusesConnections }: NginxOptions): string {
   const servers = members.map((member) => `server ${member};`).join(' ');
   return `
-  upstream members { ${servers} }
+  upstream members { ${servers} ${reusesConnections === true ? 'keepalive 64;' : ''} }
   server {
     listen 127.0.0.1:${port} http2;
     client_max_body_size 0;

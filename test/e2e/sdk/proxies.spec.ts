@@ -4,6 +4,7 @@ import { GrpcProxyProcess } from '../../members/grpc-proxy-process.js';
 import { hasProgram } from '../../members/member-process.js';
 import { NginxProcess } from '../../members/nginx-process.js';
 import { quickTargets } from '../../members/targets.js';
+import { listClients } from '../server/list-clients.js';
 import { shareMembers } from './test-members.js';
 
 const sharedMember = shareMembers();
@@ -77,6 +78,19 @@ describe.runIf(hasProgram('nginx')).each(quickTargets)('behind nginx, %s', (kind
     await lost;
     expect(handle.signal.reason).toMatchObject({ lossReason: 'key-deleted' });
   });
+});
+
+it.runIf(hasProgram('nginx'))('lists every client that shares a connection of nginx', async () => {
+  const fixture = await sharedMember('conclave');
+  const proxy = await NginxProcess.start({ members: [fixture.address], reusesConnections: true });
+  onTestFinished(() => proxy.stop());
+  const apps = ['first', 'second', 'third'];
+  for (const app of apps) {
+    await using client = fixture.client({ endpoints: [proxy.address], config: { app, env: 'shared' } });
+    await client.kv.put(app, 'x');
+  }
+  const { clients } = await listClients(fixture.address);
+  expect(clients.flatMap(({ app, env }) => (env === 'shared' ? [app] : [])).sort()).toEqual(apps);
 });
 
 describe.runIf(hasProgram('etcd')).each(quickTargets)('behind etcd’s gRPC proxy, %s', (kind) => {

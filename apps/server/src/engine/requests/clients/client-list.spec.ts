@@ -47,26 +47,35 @@ describe('the list of clients', () => {
     expect([...list.all()].map(({ login, seenAt }) => [login.caller, seenAt])).toEqual([[nobody, 0]]);
   });
 
-  it('programs behind a proxy share its connection, and are told apart', () => {
+  it('lists each program behind a proxy with its own login, from its first request', () => {
     const list = new ClientList(0);
     const connection = connected();
-    const [first, second] = [request(connection, { program: 'a' }), request(connection, { program: 'b' })];
     const ann = userCaller('ann', 1);
-    list.letIn(first);
-    list.tick(10_000);
-    for (let round = 0; round < 2; round++) {
-      list.letIn({ ...first, caller: ann });
-      list.letIn(second);
-    }
-    // The second program is found when the first one is looked at again.
-    list.tick(20_000);
-    list.letIn(second);
-    list.letIn({ ...first, caller: ann });
-    list.letIn(second);
+    list.letIn(request(connection, { program: 'a' }));
+    list.letIn(request(connection, { program: 'b', caller: ann }));
+    list.letIn(request(connection, { program: 'c' }));
     expect([...list.all()].map(({ program, login }) => [program, login.caller.name])).toEqual([
-      ['a', 'ann'],
-      ['b', ''],
+      ['a', ''],
+      ['b', 'ann'],
+      ['c', ''],
     ]);
+  });
+
+  it('counts the connection of a proxy once for each of its many programs', () => {
+    const list = new ClientList(0);
+    const connection = connected();
+    const programs = Array.from({ length: 3_000 }, (_, number) => sdk(`${number}`));
+    for (const program of [...programs, ...programs]) list.letIn(request(connection, { program }));
+    expect([...list.all()].map(({ connections }) => connections.size)).toEqual(programs.map(() => 1));
+  });
+
+  it('lists a program again that was dropped while it was connected', () => {
+    const list = new ClientList(0, 1);
+    const connection = connected();
+    for (const program of ['a', 'b', 'a']) {
+      list.letIn(request(connection, { program }));
+      expect([...list.all()].map((client) => client.program)).toEqual([program]);
+    }
   });
 
   it('a program is seen as long as it is connected, and leaves the list a day later', () => {
@@ -80,9 +89,7 @@ describe('the list of clients', () => {
     expect([...list.all()].map(({ seenAt }) => seenAt)).toEqual([30 * hour]);
     list.tick(54 * hour + 10_000);
     expect(list.size).toBe(0);
-    // The program comes back on a connection that was known.
-    connection.isClosed = false;
-    list.letIn(request(connection));
+    list.letIn(request(connected()));
     expect(list.size).toBe(1);
   });
 

@@ -17,28 +17,14 @@ const sweepEveryMs = 10_000;
 /** Which requests belong to a client: those from outside. */
 type Request = Pick<RequestCaller, 'connection' | 'isOwn' | 'address' | 'program' | 'caller'>;
 
-/** The programs that send requests over a connection. There are several when a proxy is in front of the member. */
-interface Line {
-  readonly programs: Map<string, SeenConnection>;
-  latest: SeenConnection;
-  /** The sweep before which the program was read last. */
-  sweepAt: number;
-}
-
-/** The programs of one connection that are remembered. */
-const programsOfLineMax = 1_000;
-
 /**
- * The clients of this member. Each request is told to the list, so that costs next to nothing: the program of a connection
- * is read once between two sweeps, and time comes with the ticks of the member.
- *
- * Invariant: all requests over `lastConnection` belong to `current`, as far as is known.
+ * The clients of this member. Every request is recorded by its own `User-Agent`, because a proxy can send the requests of
+ * several programs over one connection. To keep that cheap, the time comes from the member's ticks.
  */
 export class ClientList {
   private readonly clients = new Map<string, KnownClient>();
-  private readonly lines = new WeakMap<ClientConnection, Line>();
-  private lastConnection: ClientConnection | undefined;
-  private current: SeenConnection | undefined;
+  /** The listed programs that have used each connection. */
+  private readonly programs = new WeakMap<ClientConnection, Map<string, SeenConnection>>();
   private sweepAt = 0;
 
   /**
@@ -70,8 +56,7 @@ export class ClientList {
 
   /** A request was let in. */
   letIn(request: Request): void {
-    const seen =
-      request.connection === this.lastConnection ? this.current : this.connectionAtFirstSight(request);
+    const seen = this.connectionOf(request);
     if (seen === undefined) return;
     seen.client.seenAt = this.now;
     // Without authentication nobody has a login, and what is known of the password stays.
@@ -95,32 +80,15 @@ export class ClientList {
     const { connection } = request;
     if (connection === undefined || request.isOwn === true) return undefined;
     const program = programOf(request);
-    const line = this.lines.get(connection);
-    const known = line?.programs.get(program);
-    const seen = known?.client.isListed === true ? known : this.connect(connection, request, program);
-    const programs = line?.programs ?? new Map<string, SeenConnection>();
-    if (programs.size >= programsOfLineMax) programs.clear();
-    programs.set(program, seen);
-    this.lines.set(connection, { programs, latest: seen, sweepAt: this.sweepAt });
-    if (programs.size > 1) this.lastConnection = this.current = undefined;
-    return seen;
-  }
-
-  /** The same without reading the program, when it is known and there was no other one. */
-  private connectionAtFirstSight(request: Request): SeenConnection | undefined {
-    const { connection } = request;
-    const line = connection === undefined ? undefined : this.lines.get(connection);
-    const isKnown = line?.sweepAt === this.sweepAt && line.programs.size === 1 && line.latest.client.isListed;
-    const seen = isKnown ? line.latest : this.connectionOf(request);
-    if (line !== undefined && line.programs.size > 1) return seen;
-    this.lastConnection = connection;
-    this.current = seen;
-    return seen;
+    return this.programs.get(connection)?.get(program) ?? this.connect(connection, request, program);
   }
 
   private connect(connection: ClientConnection, request: Request, program: string): SeenConnection {
     const address = plainAddress(request.address ?? '');
-    return this.client(program, address).connect(connection, address);
+    const seen = this.client(program, address).connect(connection, address);
+    const programs = this.programs.get(connection) ?? new Map<string, SeenConnection>();
+    this.programs.set(connection, programs.set(seen.client.program, seen));
+    return seen;
   }
 
   private client(program: string, address: string): KnownClient {
@@ -140,7 +108,6 @@ export class ClientList {
       if (client.prune()) client.seenAt = this.now;
       else if (this.now - client.seenAt >= unseenMs) this.drop(key, client);
     }
-    this.lastConnection = this.current = undefined;
   }
 
   /** Drops the tenth of all clients that was not seen for longest, so that this is seldom done. */
@@ -151,7 +118,10 @@ export class ClientList {
   }
 
   private drop(key: string, client: KnownClient): void {
-    client.isListed = false;
+    for (const seen of client.connections) {
+      const connection = seen.connection.deref();
+      if (connection !== undefined) this.programs.get(connection)?.delete(client.program);
+    }
     this.clients.delete(key);
   }
 }

@@ -10,7 +10,7 @@ export interface SeenLogin {
 
 /** A connection of a client. It does not keep the real one in memory. */
 export class SeenConnection {
-  private readonly connection: WeakRef<ClientConnection>;
+  readonly connection: WeakRef<ClientConnection>;
 
   constructor(
     readonly client: KnownClient,
@@ -55,8 +55,6 @@ export class KnownClient {
   /** The keys that it was seen using, and the leases whose keys are among them. */
   keys: UsedKeys | undefined;
   readonly leases = new Set<bigint>();
-  /** False once the list has dropped it. */
-  isListed = true;
 
   constructor(
     readonly hasId: boolean,
