@@ -1,6 +1,7 @@
 import { Test } from '@nestjs/testing';
 import { expect, it, onTestFinished } from 'vitest';
 import { type ConclaveClient } from '../../client.js';
+import { type Locks } from '../../concurrency/locks.js';
 import { fakeConclave } from '../../testing/fake-conclave.js';
 import { TestConclaveModule } from '../../testing/nest/test-conclave.module.js';
 import { outcomeOf } from '../../testing/outcome.js';
@@ -42,6 +43,22 @@ it('fails concurrent and later attempts in an outage, and grants the first one a
   const after = attempt();
   await fake.advance('6s');
   expect(after.value?.isHeld()).toBe(true);
+});
+
+it.each([
+  ['a mutex', (locks: Locks) => locks.mutex('invoices')],
+  ['a read lock', (locks: Locks) => locks.rwlock('invoices').read],
+])('lets an attempt for %s wait as long as a failover takes', async (_, lockOf) => {
+  const { fake, locks } = await start();
+  fake.partition();
+  // The client notices the partition after this time.
+  await fake.advance('13s');
+  const attempt = outcomeOf(lockOf(locks).tryAcquire());
+  await fake.advance('2900ms');
+  expect(attempt.settled).toBe(false);
+  await fake.advance('100ms');
+  expect(attempt.error).toMatchObject({ code: 'unavailable' });
+  fake.heal();
 });
 
 it.each([[['invoices']], [['invoices', 'ledger']]])(
