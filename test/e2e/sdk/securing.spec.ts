@@ -11,6 +11,8 @@ import { release } from './release.js';
 
 const { RIGHT } = clientspb.StoreClient_Login;
 const size = process.env['CONCLAVE_FULL'] === '1' ? 60 : 3;
+/** A start makes about 25 requests. Through nginx, those of all clients cost more CPU time than one deadline allows. */
+const startsAtOnce = 10;
 /** A lease is renewed at least every third of this. With much less, a busy machine loses locks while all clients start. */
 const ttl = '15s';
 
@@ -98,7 +100,8 @@ describe.skipIf(!hasProgram('etcdctl'))('a store that is secured while its apps 
     vi.stubEnv('CONCLAVE_TOKEN', 'shop:secret');
     for (let number = 0; number < size; number++)
       fleet.push(new Instance(cluster.urls, `pod-${String(number).padStart(2, '0')}`));
-    await Promise.all(fleet.map((instance) => instance.start()));
+    for (let first = 0; first < size; first += startsAtOnce)
+      await Promise.all(fleet.slice(first, first + startsAtOnce).map((instance) => instance.start()));
     const [leader] = fleet as [Instance];
     leader.leadership = await leader.client.elections.election('work', { ttl, value: 'a' }).campaign();
     const shops = async () => {
