@@ -96,7 +96,7 @@ class Generator {
       for (const write of ['release-main', 'release-base', 'release-main'] as const) this.write(write);
     if (chance.chance(0.5)) steps.push({ kind: 'compact' });
     this.wait([0, 300, 2_000, 7_000, longWaitMs]);
-    if (chance.chance(0.2)) this.registerSuccessor();
+    if (chance.chance(0.2)) steps.push({ kind: 'register-successor' });
     if (chance.chance(0.3)) steps.push({ kind: 'subscribe', name: 'config.whenLive()', variant: 0 });
     if (chance.chance(0.2)) this.replaceStore();
     steps.push({ kind: 'heal' });
@@ -112,15 +112,11 @@ class Generator {
     this.steps.push(this.chance.pick(faults));
   }
 
-  private registerSuccessor(): void {
-    this.steps.push({ kind: 'register-successor' });
-    // Otherwise latencies decide whether a connected client sees the successor before the store is replaced.
-    if (this.isPortable) this.steps.push({ kind: 'wait', ms: 2_000 });
-  }
-
   private replaceStore(): void {
     const { chance, steps } = this;
     if (steps.some(({ kind }) => kind === 'replace-store')) return;
+    // Otherwise latencies and retry delays decide which of the last writes a connected client sees.
+    if (this.isPortable) steps.push({ kind: 'wait', ms: 2_000 });
     steps.push({ kind: 'replace-store', keepsClusterId: !this.isPortable && chance.chance(0.7) });
     this.repeat(chance.below(5), () => (this.isPortable ? this.write() : this.activity()));
   }
