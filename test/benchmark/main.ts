@@ -1,8 +1,8 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
-import { register } from 'node:module';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { etcdProgram, hasProgram, repositoryRoot } from '../members/member-process.js';
+import { resolveSourcesToBuild } from '../simulator/source-resolution.js';
 import { measureBackup } from './backup.js';
 import { measureLargeFleet } from './capacity/large-fleet.js';
 import { measureLockNames } from './capacity/lock-names.js';
@@ -215,8 +215,7 @@ async function startFigures(): Promise<void> {
 }
 
 async function engineFigures(): Promise<void> {
-  // Built files import the engine by the path of its sources.
-  register('../simulator/engine-resolution.js', import.meta.url, { data: {} });
+  resolveSourcesToBuild();
   const { measureEngineCost } = await import('./mix/engine-cost.js');
   process.stdout.write(`${engineCostTable(await measureEngineCost(values.shape))}\n\n`);
 }

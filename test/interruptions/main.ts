@@ -1,5 +1,5 @@
-import { register } from 'node:module';
+import { resolveSourcesToBuild } from '../simulator/source-resolution.js';
 
-register('../product-simulator/source-resolution.js', import.meta.url);
+resolveSourcesToBuild();
 const { main } = await import('./command.js');
 process.exitCode = await main(process.argv.slice(2));
