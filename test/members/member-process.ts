@@ -74,7 +74,7 @@ export interface MemberProcessOptions {
 }
 
 /** With `CONCLAVE_THROUGH=nginx` all tests reach the members through a real proxy: see scripts/test.mjs. */
-const isProxied = process.env['CONCLAVE_THROUGH'] === 'nginx';
+export const isProxied = process.env['CONCLAVE_THROUGH'] === 'nginx';
 
 /** scripts/test.mjs gives the members of a run, and their config centers, one cache for their compiled code. */
 const compileCache = { NODE_COMPILE_CACHE: process.env['MEMBER_COMPILE_CACHE'] };

@@ -4,7 +4,7 @@ import { type authpb, clientspb } from '@conclave/protocol';
 import { Test } from '@nestjs/testing';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { MemberCluster } from '../../members/member-cluster.js';
-import { hasProgram } from '../../members/member-process.js';
+import { hasProgram, isProxied } from '../../members/member-process.js';
 import { runEtcdctl } from '../server/command.js';
 import { listClients } from '../server/list-clients.js';
 import { release } from './release.js';
@@ -12,7 +12,7 @@ import { release } from './release.js';
 const { RIGHT } = clientspb.StoreClient_Login;
 const size = process.env['CONCLAVE_FULL'] === '1' ? 60 : 3;
 /** A start makes about 25 requests. Through nginx, those of all clients cost more CPU time than one deadline allows. */
-const startsAtOnce = 10;
+const startsAtOnce = isProxied ? 10 : size;
 /** A lease is renewed at least every third of this. With much less, a busy machine loses locks while all clients start. */
 const ttl = '15s';
 
