@@ -47,7 +47,7 @@ describe('the list of clients', () => {
     expect([...list.all()].map(({ login, seenAt }) => [login.caller, seenAt])).toEqual([[nobody, 0]]);
   });
 
-  it('lists each program behind a proxy with its own login, from its first request', () => {
+  it('lists each client behind a proxy with its own login, from its first request', () => {
     const list = new ClientList(0);
     const connection = connected();
     const ann = userCaller('ann', 1);
@@ -61,7 +61,7 @@ describe('the list of clients', () => {
     ]);
   });
 
-  it('counts the connection of a proxy once for each of its many programs', () => {
+  it('counts the connection of a proxy once for each of its many clients', () => {
     const list = new ClientList(0);
     const connection = connected();
     const programs = Array.from({ length: 3_000 }, (_, number) => sdk(`${number}`));
@@ -69,7 +69,7 @@ describe('the list of clients', () => {
     expect([...list.all()].map(({ connections }) => connections.size)).toEqual(programs.map(() => 1));
   });
 
-  it('lists a program again that was dropped while it was connected', () => {
+  it('lists a client again that was dropped while it was connected', () => {
     const list = new ClientList(0, 1);
     const connection = connected();
     for (const program of ['a', 'b', 'a']) {

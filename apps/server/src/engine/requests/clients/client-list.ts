@@ -19,11 +19,11 @@ type Request = Pick<RequestCaller, 'connection' | 'isOwn' | 'address' | 'program
 
 /**
  * The clients of this member. Every request is recorded by its own `User-Agent`, because a proxy can send the requests of
- * several programs over one connection. To keep that cheap, the time comes from the member's ticks.
+ * several clients over one connection. To keep that cheap, the time comes from the member's ticks.
  */
 export class ClientList {
   private readonly clients = new Map<string, KnownClient>();
-  /** The listed programs that have used each connection. */
+  /** The listed clients that have used each connection, by their `User-Agent`. */
   private readonly programs = new WeakMap<ClientConnection, Map<string, SeenConnection>>();
   private sweepAt = 0;
 
