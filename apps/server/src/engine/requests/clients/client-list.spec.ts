@@ -54,8 +54,9 @@ describe('the list of clients', () => {
     list.letIn(request(connection, { program: 'a' }));
     list.letIn(request(connection, { program: 'b', caller: ann }));
     list.letIn(request(connection, { program: 'c' }));
+    list.letIn(request(connection, { program: 'a', caller: userCaller('bob', 1) }));
     expect([...list.all()].map(({ program, login }) => [program, login.caller.name])).toEqual([
-      ['a', ''],
+      ['a', 'bob'],
       ['b', 'ann'],
       ['c', ''],
     ]);
@@ -89,7 +90,9 @@ describe('the list of clients', () => {
     expect([...list.all()].map(({ seenAt }) => seenAt)).toEqual([30 * hour]);
     list.tick(54 * hour + 10_000);
     expect(list.size).toBe(0);
-    list.letIn(request(connected()));
+    // The program comes back on a connection that was known.
+    connection.isClosed = false;
+    list.letIn(request(connection));
     expect(list.size).toBe(1);
   });
 

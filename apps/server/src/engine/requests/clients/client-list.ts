@@ -91,6 +91,12 @@ export class ClientList {
     return seen;
   }
 
+  private disconnect(seen: SeenConnection): void {
+    seen.client.connections.delete(seen);
+    const connection = seen.connection.deref();
+    if (connection !== undefined) this.programs.get(connection)?.delete(seen.client.program);
+  }
+
   private client(program: string, address: string): KnownClient {
     const hasId = parseUserAgent(program).client !== undefined;
     const key = hasId ? program : `${address} ${program}`;
@@ -105,7 +111,8 @@ export class ClientList {
   /** A connected client is seen all the time, also when it only waits for changes. */
   private sweep(): void {
     for (const [key, client] of this.clients) {
-      if (client.prune()) client.seenAt = this.now;
+      for (const seen of client.connections) if (!seen.isOpen) this.disconnect(seen);
+      if (client.connections.size > 0) client.seenAt = this.now;
       else if (this.now - client.seenAt >= unseenMs) this.drop(key, client);
     }
   }
@@ -118,10 +125,7 @@ export class ClientList {
   }
 
   private drop(key: string, client: KnownClient): void {
-    for (const seen of client.connections) {
-      const connection = seen.connection.deref();
-      if (connection !== undefined) this.programs.get(connection)?.delete(client.program);
-    }
+    for (const seen of client.connections) this.disconnect(seen);
     this.clients.delete(key);
   }
 }

@@ -72,10 +72,4 @@ export class KnownClient {
     this.connections.add(seen);
     return seen;
   }
-
-  /** Forgets the connections that are closed. Returns true when there are others. */
-  prune(): boolean {
-    for (const connection of this.connections) if (!connection.isOpen) this.connections.delete(connection);
-    return this.connections.size > 0;
-  }
 }
